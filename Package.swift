@@ -101,6 +101,7 @@ layers["Base/C"] = [
 layers["Base"] = [
     module("Environment", [bytes]),
     module("DisplayText", ["Environment"]),
+    module("TextCoding", ["Environment"]),
     module("RegularExpressions", ["CPCRE2"]),
     module("PrometheusText", ["Environment"]),
     module("TestTraits", path: "Tests/Base/TestTraits", flags: settingsUnoptimised),
@@ -110,6 +111,7 @@ layers["Base"] = [
             .unsafeFlags(["-Xlinker", "--wrap=swift_\($0)"])
         }),
     tests("EnvironmentTests", ["Environment"]),
+    tests("TextCodingTests", ["TextCoding"]),
 ]
 
 layers["Protocol"] = [
@@ -117,14 +119,14 @@ layers["Protocol"] = [
     module("KafkaMessages", ["KafkaProtocol"]),
     module("AdminProtocol", ["KafkaMessages"]),
     module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd"]),
-    module("RecordFormats", ["RegularExpressions", protobuf], exclude: readme),
-    tests("RecordFormatsTests", ["RecordFormats", "Environment"], exclude: ["oracle-cases.jsonl"]),
+    module("RecordFormats", ["RegularExpressions", "TextCoding", protobuf], exclude: readme),
+    tests("RecordFormatsTests", ["RecordFormats"], exclude: ["oracle-cases.jsonl"]),
     tests("KafkaProtocolTests", ["Environment", "KafkaMessages", "schema-compiler"], exclude: ["Vectors"]),
     tests("KafkaRecordsTests", ["KafkaRecords"]),
 ]
 
 layers["Security"] = [
-    module("Authentication", ["Environment", "COpenSSL"]),
+    module("Authentication", ["TextCoding", "COpenSSL"]),
     module("Authorization", ["KafkaProtocol", hashTrees, algorithms]),
     module("Quotas", ["Environment", "KafkaProtocol", hashTrees]),
     tests("AuthorizationTests", ["Authorization", "Environment"]),
@@ -200,7 +202,7 @@ layers["Host"] = [
         "Platform", ["PeerProtocol", "NetworkErrors", "CLinuxFiles", "NameResolution", "CLinuxEvents", "CCrashNote", logging],
         exclude: readme),
     module("ClientListeners", ["Gateway", "Platform"]),
-    module("TransportSecurity", ["Environment", "COpenSSL", "CBoringSSLBinding", nioSSL, nioTLS, nioEmbedded, deque]),
+    module("TransportSecurity", ["TextCoding", "COpenSSL", "CBoringSSLBinding", nioSSL, nioTLS, nioEmbedded, deque]),
     module("HTTPFetch", ["NameResolution", "NetworkErrors", "TransportSecurity", nioHTTP1, httpClient]),
     module("ObjectStorage", ["HTTPFetch", "CExpat"], exclude: readme),
     module("SeaweedMQ", ["HTTPFetch", nioHTTP2, nioHPACK, protobuf, metrics], exclude: ["Messages/messages.proto", "README.md"]),

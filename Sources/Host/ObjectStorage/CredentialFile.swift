@@ -1,6 +1,7 @@
 import Environment
 import Foundation
 import Synchronization
+import TextCoding
 
 /// The file from which a store reloads its credentials, or the token for them. Remembers the last keys from it that the store has
 /// accepted, so that wrong keys in the file do not stop the uploads. Thread-safe.
@@ -33,13 +34,13 @@ package final class CredentialFile: Sendable {
 
     /// Whether requests use previous keys, because the store rejects those that are in the file now. May block on the disk.
     package var isRejected: Bool {
-        guard let rejected = state.withLock({ $0.rejected }), let profile, let text else { return false }
+        guard let rejected = state.withLock({ $0.rejected }), let profile, case .success(let text) = Self.read(path) else { return false }
         return StoreProfile(text, profile: profile).credentials == rejected
     }
 
     /// Throws if the file has no keys, or no token. Blocks on the disk.
     package func check() throws(Unusable) {
-        guard let text else { throw Unusable(description: "\(path) cannot be read") }
+        let text = try Self.read(path).get()
         guard !text.allSatisfy(\.isWhitespace) else { throw Unusable(description: "\(path) is empty") }
         if let profile, StoreProfile(text, profile: profile).credentials == nil {
             throw Unusable(description: "\(path) has no keys under [\(profile)]")
@@ -64,5 +65,13 @@ package final class CredentialFile: Sendable {
         return second
     }
 
-    private var text: String? { FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) } }
+    /// Blocks on the disk.
+    static func read(_ path: String) -> Result<String, Unusable> {
+        guard let data = FileManager.default.contents(atPath: path) else {
+            return .failure(Unusable(description: "\(path) cannot be read"))
+        }
+        do { return .success(try WrittenText.decode(Array(data))) } catch {
+            return .failure(Unusable(description: "\(path) cannot be read: \(error)"))
+        }
+    }
 }

@@ -3,6 +3,7 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 import Synchronization
+import TextCoding
 
 /// Caches a source's credentials, and renews them before they expire. Any thread may call it, and may block.
 final class CredentialProvider: Sendable {
@@ -171,8 +172,7 @@ private struct CredentialLoader: Sendable {
     }
 
     private func text(ofFile path: String) throws(ObjectStoreError) -> String {
-        guard let data = FileManager.default.contents(atPath: path) else { throw failure("\(path) cannot be read") }
-        return String(decoding: data, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
+        try CredentialFile.read(path).mapError { failure($0.description) }.get().trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
     private func failure(_ cause: String) -> ObjectStoreError { .unavailable("no credentials: \(cause)") }

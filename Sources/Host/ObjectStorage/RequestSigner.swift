@@ -31,35 +31,3 @@ struct RequestSigner: Sendable {
         return headers.filter { $0.name != "host" } + [("authorization", authorization)]
     }
 }
-
-/// The percent-encoding of paths, queries and listed names.
-enum PercentEncoding {
-    static func encode(_ text: String, keepingSlashes: Bool = false) -> String {
-        var encoded = ""
-        for byte in text.utf8 {
-            if StoreAddress.isPlain(byte) || byte == UInt8(ascii: "~") || keepingSlashes && byte == UInt8(ascii: "/") {
-                encoded.unicodeScalars.append(Unicode.Scalar(byte))
-            } else {
-                encoded += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-            }
-        }
-        return encoded
-    }
-
-    /// Decodes a name of a listing with `encoding-type=url`, in which a plus stands for a space.
-    static func decode(_ text: String) -> String {
-        var decoded: [UInt8] = []
-        var rest = Array(text.utf8)[...]
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), case let digits = rest.prefix(2).compactMap({ Character(Unicode.Scalar($0)).hexDigitValue }),
-                digits.count == 2
-            {
-                decoded.append(UInt8(digits[0] * 16 + digits[1]))
-                rest = rest.dropFirst(2)
-            } else {
-                decoded.append(byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
-            }
-        }
-        return String(decoding: decoded, as: UTF8.self)
-    }
-}

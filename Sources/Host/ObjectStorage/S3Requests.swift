@@ -1,8 +1,8 @@
 import Environment
-import Glibc
 import NIOCore
 import NIOHTTP1
 import Synchronization
+import TextCoding
 
 /// Signs and sends the requests of an ``S3Store``, and retries them with exponential backoff.
 final class S3Requests: Sendable {
@@ -65,7 +65,7 @@ final class S3Requests: Sendable {
         let isSigned = { (header: RequestSigner.Header) in header.name.hasPrefix("x-amz-") || header.name.hasPrefix("content-") }
         func sendSigned(with credentials: StoreCredentials) throws(ObjectStoreError) -> StoreResponse {
             let signed = RequestSigner(credentials: credentials, region: address.region).headers(
-                method.rawValue, host: address.host, path: path, query: query, at: Self.time(clock.wallTime),
+                method.rawValue, host: address.host, path: path, query: query, at: clock.wallTime.text("%Y%m%dT%H%M%SZ"),
                 content: address.isSecure ? nil : content ?? ByteBuffer(), adding: headers.filter(isSigned))
             var request = StoreRequest(method: method, url: url, headers: ["host": address.host], content: content)
             for header in signed + headers.filter({ !isSigned($0) }) { request.headers.add(name: header.name, value: header.value) }
@@ -77,15 +77,5 @@ final class S3Requests: Sendable {
         if credentials != first { response = try sendSigned(with: credentials) }
         guard let file = provider.file else { return response }
         return try file.fallBack(after: response, with: credentials, resend: sendSigned)
-    }
-
-    /// `20261224T165400Z`
-    private static func time(_ time: WallTime) -> String {
-        var seconds = time_t(time.milliseconds / 1000)
-        var parts = tm()
-        gmtime_r(&seconds, &parts)
-        func digits(_ number: Int32) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        let day = "\(parts.tm_year + 1900)\(digits(parts.tm_mon + 1))\(digits(parts.tm_mday))"
-        return "\(day)T\(digits(parts.tm_hour))\(digits(parts.tm_min))\(digits(parts.tm_sec))Z"
     }
 }

@@ -3,6 +3,7 @@ import Glibc
 package import NIOCore
 import NIOHTTP1
 import Synchronization
+import TextCoding
 
 /// An S3-compatible object store, such as SeaweedFS, MinIO or Amazon S3. Each call blocks, and retries while the store is unavailable.
 package final class S3Store: ObjectStore {

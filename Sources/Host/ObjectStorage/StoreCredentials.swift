@@ -70,7 +70,7 @@ package struct StoreProfile: Sendable {
     }
 
     private static func trimmed(_ text: some StringProtocol) -> String {
-        let space: Set<Character> = [" ", "\t", "\u{FEFF}"]
+        let space: Set<Character> = [" ", "\t"]
         let front = text.drop { space.contains($0) }
         return String(String(front.reversed().drop { space.contains($0) }.reversed()))
     }

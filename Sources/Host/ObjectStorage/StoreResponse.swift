@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import NIOHTTP1
+import TextCoding
 
 /// The response of an object store, or of a service that issues credentials.
 struct StoreResponse {
@@ -27,7 +28,9 @@ struct StoreResponse {
         let isTruncated = xml.first(named: "IsTruncated") == "true"
         let next = isTruncated ? xml.first(named: "NextContinuationToken") : nil
         guard !isTruncated || next?.isEmpty == false else { throw .unavailable("its object listing is truncated, without a token") }
-        return ObjectListing(names: xml.first(named: "EncodingType") == "url" ? names.map(PercentEncoding.decode) : names, next: next)
+        guard xml.first(named: "EncodingType") == "url" else { return ObjectListing(names: names, next: next) }
+        // A name that is not UTF-8 is not Martlet's, and must not fail the listing.
+        return ObjectListing(names: names.map { PercentEncoding.decode($0, plusIsSpace: true) ?? $0 }, next: next)
     }
 
     /// The error that the response reports; nil for success.

@@ -3,6 +3,7 @@ import ClusterMetadata
 import Foundation
 import KafkaClient
 import KafkaProtocol
+import TextCoding
 
 /// How long the credentials of a console session stay valid. The session's connections are authenticated only when they open, and would
 /// otherwise outlive a deleted user.
@@ -39,13 +40,9 @@ enum LoginValidity: Sendable {
     private static func expiry(of token: String) -> Date {
         struct Claims: Decodable { var exp: Double }
         let parts = token.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 3 else { return .distantPast }
-        let payload = String(parts[1]).replacing("-", with: "+").replacing("_", with: "/")
-        guard let json = Data(base64Encoded: payload + String(repeating: "=", count: (4 - payload.utf8.count % 4) % 4)) else {
-            return .distantPast
-        }
+        guard parts.count == 3, let json = Base64URL.decode(parts[1]) else { return .distantPast }
         do {
-            return Date(timeIntervalSince1970: try JSONDecoder().decode(Claims.self, from: json).exp)
+            return Date(timeIntervalSince1970: try JSONDecoder().decode(Claims.self, from: Data(json)).exp)
         } catch {
             return .distantPast
         }

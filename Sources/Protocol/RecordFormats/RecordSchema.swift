@@ -1,3 +1,5 @@
+import TextCoding
+
 /// Identifies a schema in a registry.
 package enum SchemaID: Hashable, Sendable, CustomStringConvertible {
     case number(UInt32)
@@ -71,7 +73,7 @@ package final class RecordSchema: Sendable {
         func underSubject(_ path: String) async throws -> JSONValue? {
             guard let subject else { return nil }
             do {
-                return try await get("\(path)?subject=\(percentEncoded(subject))")
+                return try await get("\(path)?subject=\(PercentEncoding.encode(subject))")
             } catch let error as FormatError where !error.isOfRegistry {
                 return nil
             }
@@ -109,7 +111,8 @@ package final class RecordSchema: Sendable {
                 let name = reference["name"]?.string ?? ""
                 let subject = subject(written, referencedFrom: owner)
                 // Old records may need a version that has been soft-deleted since.
-                let path = "/subjects/\(percentEncoded(subject))/versions/\(version == -1 ? "latest" : String(version))?deleted=true"
+                let path =
+                    "/subjects/\(PercentEncoding.encode(subject))/versions/\(version == -1 ? "latest" : String(version))?deleted=true"
                 guard seen.insert([name, path]).inserted else { continue }
                 let target = try await get(path)
                 try await addReferences(of: target, in: subject)
@@ -134,17 +137,6 @@ package final class RecordSchema: Sendable {
     package static func context(of subject: String) -> String {
         guard subject.hasPrefix(":."), let end = subject.dropFirst().firstIndex(of: ":") else { return "" }
         return String(subject[...end])
-    }
-
-    package static func percentEncoded(_ text: String) -> String {
-        var encoded = ""
-        for byte in text.utf8 {
-            switch Unicode.Scalar(byte) {
-            case "a"..."z", "A"..."Z", "0"..."9", "-", "_", ".": encoded.unicodeScalars.append(Unicode.Scalar(byte))
-            default: encoded += "%" + ValueText.hex([byte]).uppercased()
-            }
-        }
-        return encoded
     }
 
     var formatName: String {

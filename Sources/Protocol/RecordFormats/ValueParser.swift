@@ -2,22 +2,17 @@ import Foundation
 
 /// Reads what `ValueText` writes. Each function returns nil for text of another form.
 enum ValueParser {
-    /// Accepts both alphabets, with or without padding.
-    static func base64(_ text: String) -> [UInt8]? {
-        var bytes = text.utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "+") : $0 == UInt8(ascii: "_") ? UInt8(ascii: "/") : $0 }
-        while bytes.count % 4 != 0 { bytes.append(UInt8(ascii: "=")) }
-        return Data(base64Encoded: Data(bytes)).map { [UInt8]($0) }
-    }
-
     static func uuid(_ text: String) -> [UInt8]? { UUID(uuidString: text).map { withUnsafeBytes(of: $0.uuid) { Array($0) } } }
 
     static func days(_ text: Substring) -> Int? {
-        let parts = text.split(separator: "-").compactMap { UInt16($0).map(Int.init) }
+        let parts = text.split(separator: "-").compactMap { UInt16($0).map(Int32.init) }
         guard parts.count == 3 else { return nil }
-        let year = parts[0] - (parts[1] <= 2 ? 1 : 0)
-        let month = (parts[1] + 9) % 12
-        let yearStart: Int = 365 * year + year / 4 - year / 100 + year / 400
-        let days: Int = yearStart + (153 * month + 2) / 5 + parts[2] - 719_469
+        var fields = tm()
+        fields.tm_year = parts[0] - 1900
+        fields.tm_mon = parts[1] - 1
+        fields.tm_mday = parts[2]
+        let days = timegm(&fields) / 86400
+        // timegm takes 31 February for a day in March.
         return ValueText.date(days: days) == String(text) ? days : nil
     }
 

@@ -1,3 +1,5 @@
+import Environment
+
 /// Text for values that JSON has no type for.
 package enum ValueText {
     package static func hex(_ bytes: ArraySlice<UInt8>) -> String {
@@ -19,15 +21,7 @@ package enum ValueText {
 
     /// Nil outside the years 1 to 9999.
     static func date(days: Int) -> String? {
-        guard (-719_162...2_932_896).contains(days) else { return nil }
-        // Count from 1 March of year 0, so that a leap day is the last day of its year. The calendar repeats every 146,097 days.
-        let (era, dayOfEra) = (days + 719_468).quotientAndRemainder(dividingBy: 146_097)
-        let leapDays: Int = dayOfEra / 1460 - dayOfEra / 36524 + dayOfEra / 146_096
-        let yearOfEra = (dayOfEra - leapDays) / 365
-        let yearStart: Int = 365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100
-        let month: Int = (5 * (dayOfEra - yearStart) + 2) / 153
-        let day: Int = dayOfEra - yearStart - (153 * month + 2) / 5 + 1
-        return "\(padded(era * 400 + yearOfEra + month / 10, 4))-\(padded((month + 2) % 12 + 1, 2))-\(padded(day, 2))"
+        (-719_162...2_932_896).contains(days) ? WallTime(milliseconds: Int64(days) * 86_400_000).day : nil
     }
 
     /// Nil unless the time is within one day.

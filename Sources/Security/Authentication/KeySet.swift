@@ -1,4 +1,5 @@
 import Foundation
+import TextCoding
 
 /// The keys with which a provider signs its tokens, as it publishes them (JWKS, RFC 7517).
 public struct KeySet: Sendable {
@@ -86,7 +87,8 @@ private struct PublishedKey: Decodable {
     }
 
     private var key: VerificationKey? {
-        func bytes(_ text: String?) -> [UInt8]? { text.flatMap(WebText.bytes(lenient:)) }
+        // Some providers pad these numbers, or use the standard alphabet.
+        func bytes(_ text: String?) -> [UInt8]? { text.flatMap(Base64URL.decode) }
         switch kty {
         case "RSA":
             guard let modulus = bytes(n), let exponent = bytes(e) else { return nil }
@@ -99,21 +101,5 @@ private struct PublishedKey: Decodable {
             return .ed25519(x)
         default: return nil
         }
-    }
-}
-
-/// Decodes base64url (RFC 4648, section 5).
-enum WebText {
-    /// Also accepts padding and the standard alphabet, which some providers use for the numbers of their keys. Not for tokens.
-    static func bytes(lenient text: String) -> [UInt8]? {
-        var unpadded = text[...]
-        while unpadded.hasSuffix("=") { unpadded.removeLast() }
-        return bytes(unpadded.replacing("+", with: "-").replacing("/", with: "_"))
-    }
-
-    static func bytes(_ text: Substring) -> [UInt8]? {
-        guard !text.contains(where: { "+/=".contains($0) }) else { return nil }
-        let plain = text.replacing("-", with: "+").replacing("_", with: "/")
-        return Data(base64Encoded: plain + String(repeating: "=", count: (4 - plain.utf8.count % 4) % 4)).map(Array.init)
     }
 }

@@ -1,6 +1,7 @@
 public import Environment
 import Foundation
 import Synchronization
+import TextCoding
 
 /// Validates OAUTHBEARER tokens (JWT, RFC 7519): their signature against the identity provider's keys, and their claims. Thread-safe.
 public final class ProviderTokens: Sendable {
@@ -49,7 +50,7 @@ public final class ProviderTokens: Sendable {
     package func bearer(of token: String, at now: WallTime) throws(TokenRefusal) -> Bearer {
         guard token.utf8.count <= Self.bytesMax else { throw TokenRefusal("it is larger than \(Self.bytesMax) bytes") }
         let parts = token.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 3, let signature = WebText.bytes(parts[2]) else { throw TokenRefusal("it is not a signed token (JWT)") }
+        guard parts.count == 3, let signature = decodeTokenPart(parts[2]) else { throw TokenRefusal("it is not a signed token (JWT)") }
         let header = try Claims(parts[0])
         let name = try header.text("alg") ?? ""
         guard let algorithm = SignatureAlgorithm(rawValue: name) else {
@@ -119,7 +120,7 @@ private struct Claims: Decodable {
     init(from decoder: any Decoder) throws { values = try decoder.container(keyedBy: Name.self) }
 
     init(_ part: Substring) throws(TokenRefusal) {
-        guard let bytes = WebText.bytes(part) else { throw TokenRefusal("it is not a signed token (JWT)") }
+        guard let bytes = decodeTokenPart(part) else { throw TokenRefusal("it is not a signed token (JWT)") }
         do {
             self = try JSONDecoder().decode(Claims.self, from: Data(bytes))
         } catch {
@@ -149,3 +150,6 @@ private struct Claims: Decodable {
         }
     }
 }
+
+/// A token has no padding, and only the alphabet for URLs (RFC 7515, section 2).
+private func decodeTokenPart(_ part: Substring) -> [UInt8]? { part.contains { "+/=".contains($0) } ? nil : Base64URL.decode(part) }

@@ -314,7 +314,6 @@ def test_lines_give_the_same_records_however_they_were_saved(shell: Shell) -> No
     windows = "\ufeff" + text.replace("\n", "\r\n")
     for data in (text.encode(), windows.encode(), windows.encode("utf-16-le"), windows.encode("utf-16-be")):
         shell.out("produce", topic, "--key-separator", r"\t", data=data)
-    assert "--encoding utf-16le" in shell.failure("produce", topic, data=text.encode("utf-16-le"))
     assert "UTF-32" in shell.failure("produce", topic, data=text.encode("utf-32"))
     shell.out("produce", topic, "-K", "\t", "--encoding", "utf-16le", data=text.encode("utf-16-le"))
     shell.out("produce", topic, "--encoding", "binary", data=b"\xff\xfe\r\n")

@@ -211,6 +211,12 @@ def test_files_work_as_editors_and_shells_save_them(node: Node, tmp_path: pathli
     for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
         file.write_bytes(f'\ufeff// Orders\r\n["null", {record("n")}]\r\n'.encode(encoding))
         assert "version 1," in node.martlet("schemas", "register", "saved-value", str(file))
+    file.write_bytes(f'// Aufträge\r\n["null", {record("n")}]'.encode("cp1252"))
+    assert "version 1," in node.martlet("schemas", "register", "saved-value", str(file))
+    file.write_bytes('// Orders\n{"type": "enum", "name": "E", "doc": "Größe", "symbols": ["A"]}'.encode("cp1252"))
+    assert f"{file}, line 2: a string is not UTF-8" in node.martlet("schemas", "register", "odd-value", str(file), status=1)
+    file.write_bytes('"int"'.encode("utf-16-le"))
+    assert f"{file} cannot be read: it is neither UTF-8" in node.martlet("schemas", "register", "odd-value", str(file), status=1)
     assert produced(node, "saved", '\ufeff{"n":1}\r\n\r\n{"n":2}\r\n\r\n')[5:] == b"\2\4"
 
 

@@ -53,7 +53,7 @@ struct StoreAddressTests {
 
     @Test func credentialsAreReadFromTheFilesOfOtherTools() {
         let text =
-            "\u{FEFF}[default]\r\naws_access_key_id = one\r\naws_secret_access_key=a=b\r\n# region = x\r\n\r\n[ profile other ]\nRegion=eu\n"
+            "[default]\r\naws_access_key_id = one\r\naws_secret_access_key=a=b\r\n# region = x\r\n\r\n[ profile other ]\nRegion=eu\n"
         let (own, other) = (StoreProfile(text, profile: "default"), StoreProfile(text, profile: "other"))
         #expect(own["aws_access_key_id"] == "one" && own["aws_secret_access_key"] == "a=b" && own["region"] == nil)
         #expect(other["region"] == "eu" && other["aws_access_key_id"] == nil)

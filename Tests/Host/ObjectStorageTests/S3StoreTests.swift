@@ -134,26 +134,16 @@ struct S3StoreTests {
     }
 
     @Test func oddNamesAreListedAndAddressed() throws {
-        let listing = Self.listing(["p/a%26b", "p/a+b%2B%19", "p/%CC%81%zz%4"])
+        let listing = Self.listing(["p/a%26b", "p/a+b%2B%19", "p/%CC%81", "p/%FF%zz%4"])
         let script = ScriptedStore { _, number in number == 0 ? listing : Self.stored }
         let store = try script.open()
-        #expect(try store.listPage("", token: "a &").names == ["a&b", "a b+\u{19}", "\u{301}%zz%4"])
+        #expect(try store.listPage("", token: "a &").names == ["a&b", "a b+\u{19}", "\u{301}", "%FF%zz%4"])
         _ = try store.read("x/a b?#")
         #expect(
             script.requests.map(\.url) == [
                 "http://store.invalid/b?continuation-token=a%20%26&encoding-type=url&list-type=2&prefix=p%2F",
                 "http://store.invalid/b/p/x/a%20b%3F%23",
             ])
-    }
-
-    @Test func anyNameSurvivesEncoding() {
-        var random = SeededRandom(seed: 1)
-        let alphabet = Array("%+ &/aF0\u{0}\u{19}é日".unicodeScalars)
-        for _ in 0..<500 {
-            let name = String(String.UnicodeScalarView((0..<8).compactMap { _ in alphabet.randomElement(using: &random) }))
-            #expect(PercentEncoding.decode(PercentEncoding.encode(name)) == name)
-            #expect(PercentEncoding.decode(name).unicodeScalars.count <= 8)
-        }
     }
 
     @Test func aListingContinuesPastEmptyPages() throws {

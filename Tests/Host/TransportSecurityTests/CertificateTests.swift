@@ -43,7 +43,7 @@ struct CertificateTests {
         #expect(details.addresses == ["1.2.3.4", "0:0:0:0:0:0:0:1"])
         #expect(details.usages == [CertificateDetails.forClients])
         #expect(details.notAfter.milliseconds - details.notBefore.milliseconds == 30 * CertificateExpiry.day)
-        #expect(CertificateExpiry.text(details.notBefore) == "2026-12-17")
+        #expect(details.notBefore.day == "2026-12-17")
     }
 
     @Test func timesAreReadFromBothForms() throws {

@@ -86,7 +86,7 @@ import Testing
         )
         #expect(lines.first?.hasSuffix("a PEM text only at a restart") == true)
         #expect(refresh(contexts, days: days - 29).isEmpty)
-        #expect(refresh(contexts, days: days + 1).first?.contains(" expired on \(CertificateExpiry.text(end))") ?? false)
+        #expect(refresh(contexts, days: days + 1).first?.contains(" expired on \(end.day)") ?? false)
     }
 
     @Test func anUnusableFileIsNamedInTheError() throws {

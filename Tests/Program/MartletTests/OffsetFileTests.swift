@@ -1,5 +1,6 @@
 import Environment
 import Testing
+import TextCoding
 
 @testable import NodeConfig
 @testable import ClusterTools

@@ -1,6 +1,7 @@
 import Environment
 import Foundation
 import Testing
+import TextCoding
 
 @testable import ClusterTools
 

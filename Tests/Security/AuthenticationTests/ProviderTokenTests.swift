@@ -1,5 +1,6 @@
 import Environment
 import Testing
+import TextCoding
 
 @testable import Authentication
 
@@ -158,7 +159,7 @@ struct ProviderTokenTests {
 
     @Test func aKeyMayBePaddedButATokenMayNot() throws {
         #expect(try verifies(x: "DYfDqJ5mYAKz1L2P68298B8XVjnCoEt9KUJJtalAq3Y="))
-        #expect(WebText.bytes(lenient: "+/8=") == [0xFB, 0xFF])
+        #expect(Base64URL.decode("+/8=") == [0xFB, 0xFF])
         #expect(try refusal(of: try #require(TokenSamples.tokens["EdDSA"]) + "==") != nil)
     }
 

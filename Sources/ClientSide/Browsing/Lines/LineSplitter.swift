@@ -66,14 +66,6 @@ package struct LineSplitter {
         return lines
     }
 
-    /// Converts a whole file to UTF-8 if it is valid UTF-16 with a byte-order mark. Any other file passes unchanged.
-    package static func convertingUTF16(_ bytes: [UInt8]) -> [UInt8] {
-        guard bytes.count % 2 == 0, bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) else { return bytes }
-        let units = Self.units(bytes.dropFirst(2), bytes[0] == 0xFF ? .utf16LittleEndian : .utf16BigEndian)
-        guard let text = String(validating: units, as: UTF16.self) else { return bytes }
-        return Array(text.utf8)
-    }
-
     /// A line without its byte-order mark and its carriage return. Concatenated files have marks on later lines too.
     private func content(_ line: Range<Int>, of all: UnsafeRawBufferPointer) -> Range<Int> {
         guard encoding != .binary else { return line }
@@ -90,16 +82,6 @@ package struct LineSplitter {
         }
         if undecoded.starts(with: [0xFF, 0xFE]) { return .utf16LittleEndian }
         if undecoded.starts(with: [0xFE, 0xFF]) { return .utf16BigEndian }
-        // Without a mark, UTF-16 cannot be told from binary data for certain. Most of its characters are ASCII, which has a zero byte.
-        for candidate in [Encoding.utf16LittleEndian, .utf16BigEndian] where !delimiter.contains(0) {
-            let units = Self.units(undecoded.prefix(256), candidate)
-            let ascii = units.count { (0x20..<0x7F).contains($0) || [9, 10, 13].contains($0) }
-            let endsLine = candidate == .utf16LittleEndian && undecoded.count % 2 == 0 && undecoded.suffix(2) == [Self.newline, 0]
-            guard units.count >= 2, !units.contains(0), 2 * ascii > units.count || endsLine else { continue }
-            throw KafkaClientError.invalid(
-                "the input looks like UTF-16 without a byte-order mark: give --encoding \(candidate.rawValue) to convert it, or "
-                    + "--encoding binary to send its bytes unchanged")
-        }
         return .utf8
     }
 

@@ -4,6 +4,7 @@ import Gateway
 import NIOCore
 import NIOHTTP1
 import Node
+import TextCoding
 
 // Serves the web console's files, and protects its API from cross-site requests.
 
@@ -87,7 +88,7 @@ extension ConsoleRequest {
         var query: [String: String] = [:]
         for pair in (request.query ?? "").split(separator: "&") {
             let key = pair.prefix { $0 != "=" }
-            guard let value = String(pair.dropFirst(key.count + 1)).replacing("+", with: " ").removingPercentEncoding else { return nil }
+            guard let value = PercentEncoding.decode(pair.dropFirst(key.count + 1), plusIsSpace: true) else { return nil }
             if !value.isEmpty { query[String(key)] = value }
         }
         self.init(

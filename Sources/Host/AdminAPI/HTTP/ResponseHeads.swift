@@ -1,3 +1,4 @@
+import Environment
 import Glibc
 import NIOCore
 import NIOHTTP1
@@ -43,12 +44,5 @@ struct ResponseHeads {
     }
 
     /// A time in HTTP's date format (RFC 9110, 5.6.7).
-    static func date(_ time: time_t) -> String {
-        var time = time
-        var parts = tm()
-        gmtime_r(&time, &parts)
-        return String(unsafeUninitializedCapacity: 32) { room in
-            room.withMemoryRebound(to: CChar.self) { strftime($0.baseAddress!, $0.count, "%a, %d %b %Y %H:%M:%S GMT", &parts) }
-        }
-    }
+    static func date(_ time: time_t) -> String { WallTime(milliseconds: Int64(time) * 1000).text("%a, %d %b %Y %T GMT") }
 }

@@ -5,13 +5,14 @@ import Gateway
 import NIOCore
 import Node
 import Replication
+import TextCoding
 
 // Pages for troubleshooting.
 
 extension AdminRouter {
     func showGroup(at path: String, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
         // A group name may contain any character, so it is percent-encoded in the path.
-        guard let name = path.split(separator: "/").last.flatMap({ String($0).removingPercentEncoding }) else {
+        guard let name = path.split(separator: "/").last.flatMap({ PercentEncoding.decode($0) }) else {
             return reply(.text(.badRequest, "the group name has an invalid percent escape, or is not valid UTF-8"))
         }
         whileRunning(reply) { node in

@@ -90,7 +90,7 @@ struct HandshakeFailure: Hashable {
 
     private static func rejection(_ own: CertificateDetails, at now: WallTime) -> String {
         if now > own.notAfter {
-            return "it rejects our certificate (\(own.subject)), which expired on \(CertificateExpiry.text(own.notAfter))"
+            return "it rejects our certificate (\(own.subject)), which expired on \(own.notAfter.day)"
         }
         return "it rejects our certificate: the client must trust \(own.issuer), and connect by a name in the certificate: "
             + (own.names.isEmpty ? own.subject : own.names.joined(separator: ", "))

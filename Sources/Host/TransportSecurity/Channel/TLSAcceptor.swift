@@ -66,7 +66,7 @@ public final class TLSAcceptor: Sendable {
         let watch = HandshakeWatch(handler, verifier: context.verifier) { peer in
             // A resumed session skips verification, and the certificate may have expired since.
             if let peer, self.environment.clock.wallTime > peer.notAfter {
-                throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
+                throw TLSProblem("its certificate (\(peer.subject)) expired on \(peer.notAfter.day)")
             }
             gate.open()
             try secured(peer)

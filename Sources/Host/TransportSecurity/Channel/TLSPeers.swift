@@ -31,7 +31,7 @@ public final class TLSPeers: Sendable {
         let remote = channel.remoteAddress
         let watch = HandshakeWatch(handler, verifier: context.verifier) { peer in
             if let peer, self.environment.clock.wallTime > peer.notAfter {
-                throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
+                throw TLSProblem("its certificate (\(peer.subject)) expired on \(peer.notAfter.day)")
             }
             // The TLS handler has held back the greeting until now.
             if let dialled, let peer, !Self.certificate(peer, names: dialled) {

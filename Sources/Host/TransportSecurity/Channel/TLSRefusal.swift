@@ -1,3 +1,5 @@
+import Environment
+
 /// Why a TLS connection failed or ended, from the client's point of view.
 public enum TLSRefusal: Error, Hashable, Sendable {
     /// The server's certificate or its chain is invalid, or its CA is not trusted. Nil: the certificate cannot be read.
@@ -44,7 +46,7 @@ extension TLSRefusal: CustomStringConvertible {
         switch self {
         case .notTrusted(let peer):
             "its certificate is not trusted here: "
-                + (peer.map { $0.rejection ?? "\($0.subject), valid until \(CertificateExpiry.text($0.notAfter)), issued by \($0.issuer)" }
+                + (peer.map { $0.rejection ?? "\($0.subject), valid until \($0.notAfter.day), issued by \($0.issuer)" }
                     ?? "specify the CA that issued it")
         case .otherName(let host, let peer):
             if let names = peer?.names, !names.isEmpty {

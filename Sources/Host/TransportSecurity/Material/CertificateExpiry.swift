@@ -1,5 +1,4 @@
 import Environment
-import Glibc
 
 /// A certificate that expires within 30 days, or has expired.
 struct CertificateExpiry {
@@ -20,18 +19,9 @@ struct CertificateExpiry {
 
     func logExpiry(_ log: (LogLevel, String) -> Void) {
         if left <= 0 {
-            log(.error, "TLS: \(what) expired on \(Self.text(end)): no client accepts it; \(NodeProblem.certificateRemedy)")
+            log(.error, "TLS: \(what) expired on \(end.day): no client accepts it; \(NodeProblem.certificateRemedy)")
         } else {
-            log(.warning, "TLS: \(what) expires in \(left / Self.day) days, on \(Self.text(end)); \(NodeProblem.certificateRemedy)")
+            log(.warning, "TLS: \(what) expires in \(left / Self.day) days, on \(end.day); \(NodeProblem.certificateRemedy)")
         }
-    }
-
-    /// A day as people read it: `2027-01-31`.
-    static func text(_ time: WallTime) -> String {
-        var seconds = time_t(time.milliseconds / 1000)
-        var parts = tm()
-        gmtime_r(&seconds, &parts)
-        func two(_ number: Int32) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        return "\(parts.tm_year + 1900)-\(two(parts.tm_mon + 1))-\(two(parts.tm_mday))"
     }
 }

@@ -1,4 +1,4 @@
-import Environment
+import TextCoding
 
 /// Normalizes a PEM file for BoringSSL. Files that went through mail, Windows or a web form may have text around their blocks, be indented
 /// or in UTF-16, have everything on one line, or have `\n` written out instead of line ends.
@@ -6,9 +6,14 @@ enum PEMText {
     /// Characters on a line of PEM (RFC 7468).
     private static let lineLength = 64
 
+    /// Empty for a binary file, such as DER, which has no blocks.
+    static func text(_ bytes: [UInt8]) -> String {
+        do { return try WrittenText.decode(bytes) } catch { return "" }
+    }
+
     /// The blocks of the file; empty if it has none.
     static func plain(_ bytes: [UInt8]) -> [UInt8] {
-        var decoded = WrittenText.decode(bytes)
+        var decoded = Self.text(bytes)
         if decoded.utf8.contains(UInt8(ascii: "\\")) { decoded = decoded.replacing("\\r", with: "").replacing("\\n", with: "\n") }
         let text = Array(decoded.utf8)
         var blocks: [UInt8] = []

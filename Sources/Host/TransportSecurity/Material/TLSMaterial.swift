@@ -1,5 +1,7 @@
+import Environment
 import Glibc
 import NIOSSL
+import TextCoding
 
 /// A TLS context, and the verifier that explains its verdicts. There is none if it requests no certificates.
 struct SecureContext: Sendable {
@@ -31,7 +33,7 @@ struct TLSMaterial: Sendable {
 
     /// For the log.
     var summary: String {
-        let until = CertificateExpiry.text(chainDetails[0].notAfter)
+        let until = chainDetails[0].notAfter.day
         return "\(chainDetails[0].subject), valid until \(until), issued by \(chainDetails[0].issuer)"
             + (authorities.isEmpty ? "" : ", with \(authorities.count) CA certificate\(authorities.count == 1 ? "" : "s")")
     }
@@ -170,8 +172,11 @@ struct TLSMaterial: Sendable {
         let isNamedAsStore = [".p12", ".pfx", ".jks", ".keystore", ".truststore"].contains { path.lowercased().hasSuffix($0) }
         if isNamedAsStore { return "; nor is it a JKS or PKCS#12 store" }
         // Windows exports certificates as DER by default. These bytes begin a DER sequence.
-        return bytes.starts(with: [0x30, 0x82])
-            ? "; it is in DER format: convert it with: openssl \(tool) -inform der -in \(path) -out node.pem" : ""
+        if bytes.starts(with: [0x30, 0x82]) {
+            return "; it is in DER format: convert it with: openssl \(tool) -inform der -in \(path) -out node.pem"
+        }
+        do { _ = try WrittenText.decode(bytes) } catch { return "; \(error)" }
+        return ""
     }
 
     /// More than any certificate file has.

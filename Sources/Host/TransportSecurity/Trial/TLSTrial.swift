@@ -103,7 +103,7 @@ struct TLSTrial {
     private mutating func checkOwn(_ configuration: TLSConfiguration, needs usages: [Check]) -> CertificateDetails? {
         guard case .certificate(let leaf)? = configuration.certificateChain.first, let own = CertificateDetails(leaf) else { return nil }
         let now = Self.now
-        if now > own.notAfter { note(.hasNotExpired, own, "expired on \(CertificateExpiry.text(own.notAfter))") }
+        if now > own.notAfter { note(.hasNotExpired, own, "expired on \(own.notAfter.day)") }
         if now < own.notBefore { note(.hasBegun, own, "is not valid yet: check its start date and the clocks") }
         if usages.contains(.serverUsage), !own.isForServers { note(.serverUsage, own, "lacks the extended key usage serverAuth") }
         if usages.contains(.clientUsage), !own.isForClients { note(.clientUsage, own, "lacks the extended key usage clientAuth") }

@@ -1,4 +1,5 @@
 import COpenSSL
+import Environment
 
 /// Lets libcrypto build and validate one path from a certificate to a trusted one (RFC 5280, section 6).
 enum PathValidation {
@@ -68,9 +69,9 @@ enum PathValidation {
             return make(.unknownIssuer, "was signed by a namesake of \(details.issuer), which is not a trusted CA")
                 .suspecting(above.first)
         case X509_V_ERR_CERT_HAS_EXPIRED where path[depth].details != nil:
-            return make(.expired, "expired on \(CertificateExpiry.text(details.notAfter))")
+            return make(.expired, "expired on \(details.notAfter.day)")
         case X509_V_ERR_CERT_NOT_YET_VALID where path[depth].details != nil:
-            return make(.expired, "is not valid before \(CertificateExpiry.text(details.notBefore)): is a clock wrong?")
+            return make(.expired, "is not valid before \(details.notBefore.day): is a clock wrong?")
         case X509_V_ERR_PERMITTED_VIOLATION, X509_V_ERR_EXCLUDED_VIOLATION:
             return make(.invalid, "has a name that the name constraints of its CA forbid: \(text(of: error))")
                 .suspecting(above.first { $0.hasExtension(NID_name_constraints) })

@@ -17,7 +17,7 @@ final class RevocationList: Sendable {
     static func all(in bytes: [UInt8], path: String) throws(TLSProblem) -> [RevocationList] {
         defer { ERR_clear_error() }
         let damaged = TLSProblem("\(path) is damaged, or is not a certificate revocation list in PEM or DER format")
-        let blockCount = Array(WrittenText.decode(bytes).utf8).ranges(of: Array(pemBeginning.utf8)).count
+        let blockCount = Array(PEMText.text(bytes).utf8).ranges(of: Array(pemBeginning.utf8)).count
         var lists: [RevocationList] = []
         if blockCount == 0 {
             var rest = bytes[...]

@@ -101,7 +101,7 @@ final class Revocations: Sendable {
             guard let end = list.nextUpdate, end < now else { continue }
             return NodeProblem(
                 .revocationListExpired,
-                "tls.crl: the revocation list of \(list.issuer) in \(path) expired on \(CertificateExpiry.text(end)), "
+                "tls.crl: the revocation list of \(list.issuer) in \(path) expired on \(end.day), "
                     + "so it may lack later revocations",
                 remedy: "replace it with the CA's current list: the node reloads it at once")
         }

@@ -1,5 +1,6 @@
 import Environment
 import Foundation
+import TextCoding
 
 /// Parses committed offsets from the CSV of Kafka's own tool, also after a spreadsheet has saved it: with semicolons or tabs, a heading, a
 /// title, empty rows or extra columns.

@@ -1,5 +1,6 @@
 import DisplayText
 import Environment
+import TextCoding
 
 /// Parses the tables that `kafka-consumer-groups.sh --describe` and `--reset-offsets` print: one for each group, with messages in between.
 ///

@@ -1,3 +1,4 @@
+import DisplayText
 import Foundation
 package import KafkaClient
 import KafkaMessages
@@ -147,9 +148,7 @@ package struct RebalanceSummary: Encodable, Equatable {
     }
 
     private static func time(_ milliseconds: Int64) -> String {
-        let formatter = ISO8601DateFormatter()
-        formatter.formatOptions.insert(.withFractionalSeconds)
-        return formatter.string(from: Date(timeIntervalSince1970: Double(milliseconds) / 1000))
+        LogTime.text(seconds: Int(max(0, milliseconds) / 1000), milliseconds: Int(max(0, milliseconds) % 1000))
     }
 }
 

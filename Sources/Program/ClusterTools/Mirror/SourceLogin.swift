@@ -4,6 +4,7 @@ package import KafkaClient
 import NIOCore
 import NIOHTTP1
 package import NodeConfig
+import TextCoding
 
 extension ClientOptions {
     /// How a node connects to the source of a mirror.
@@ -40,7 +41,7 @@ private actor ClientCredentialsGrant {
         let target = url.percentEncodedPath + (url.percentEncodedQuery.map { "?\($0)" } ?? "")
         var request = HTTPCall(target, host: host.filter { !"[]".contains($0) }, port: port, tls: tls, timeout: .seconds(5))
         let credentials = Data("\(source.oauth[.clientID] ?? ""):\(source.oauth[.secret] ?? "")".utf8).base64EncodedString()
-        let scope = source.oauth[.scope]?.addingPercentEncoding(withAllowedCharacters: .alphanumerics)
+        let scope = source.oauth[.scope].map { PercentEncoding.encode($0) }
         request.method = .POST
         request.headers = [
             "Authorization": "Basic \(credentials)", "Content-Type": "application/x-www-form-urlencoded", "Accept": "application/json",

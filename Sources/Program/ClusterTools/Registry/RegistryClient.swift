@@ -5,6 +5,7 @@ import NIOCore
 import NIOHTTP1
 package import NodeConfig
 package import RecordFormats
+import TextCoding
 import TransportSecurity
 
 /// Calls the REST API of a schema registry: a cluster's own through a Kafka connection, or any other over HTTP.
@@ -51,7 +52,7 @@ package struct RegistryClient: Sendable {
 
     /// - Parameter subject: empty for the registry as a whole.
     package static func path(_ route: String, _ subject: String) -> String {
-        subject.isEmpty ? "/\(route)" : "/\(route)/\(RecordSchema.percentEncoded(subject))"
+        subject.isEmpty ? "/\(route)" : "/\(route)/\(PercentEncoding.encode(subject))"
     }
 
     @discardableResult package func send(_ method: String, _ target: String, _ body: JSONValue? = nil) async throws -> JSONValue {
@@ -115,7 +116,7 @@ package struct RegistryClient: Sendable {
             let page = try await send("GET", "/schemas?\(query)").items ?? []
             let count = seen.count
             for schema in page {
-                seen.insert(RecordSchema.percentEncoded(schema["subject"]?.string ?? ""))
+                seen.insert(PercentEncoding.encode(schema["subject"]?.string ?? ""))
                 aliases.formUnion(schema["aliases"]?.items?.compactMap(\.string) ?? [])
             }
             if seen.count == count { return aliases.sorted() }

@@ -1,5 +1,6 @@
 import DisplayText
 import RecordFormats
+import TextCoding
 
 /// Finds where a registry answers differently from the one that it was imported from. It only reads them.
 struct RegistryComparison {
@@ -67,7 +68,7 @@ struct RegistryComparison {
         let (wanted, actual) = try await (source.version(number, of: subject), target.version(number, of: names.renamed(subject)))
         guard wanted.id == actual.id else { return "its id is \(wanted.id) in the source, but \(actual.id) here" }
         guard let guid = wanted.json["guid"]?.string, guid != actual.json["guid"]?.string else { return nil }
-        let ids = try await target.find("/schemas/guids/\(RecordSchema.percentEncoded(guid))/ids")?.items ?? []
+        let ids = try await target.find("/schemas/guids/\(PercentEncoding.encode(guid))/ids")?.items ?? []
         if ids.contains(where: { $0["id"]?.integer == wanted.id }) { return nil }
         return "its GUID \(guid) is unknown here, in every version that has id \(wanted.id)"
     }

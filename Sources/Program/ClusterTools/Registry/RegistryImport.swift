@@ -1,4 +1,5 @@
 import RecordFormats
+import TextCoding
 
 /// Copies the subjects of one registry to another, with their ids, version numbers, soft deletions and settings. It only reads the source.
 /// A repetition copies what is new, and completes a run that was interrupted.
@@ -170,7 +171,7 @@ package final class RegistryImport {
     }
 
     private func highestID(in registry: RegistryClient, beside id: Int, of subject: String) async throws -> Int? {
-        try await registry.find("/schemas/ids/\(id)?fetchMaxId=true&subject=\(RecordSchema.percentEncoded(subject))")?["maxId"]?.integer
+        try await registry.find("/schemas/ids/\(id)?fetchMaxId=true&subject=\(PercentEncoding.encode(subject))")?["maxId"]?.integer
     }
 
     private func register(_ version: RegisteredVersion, references: [JSONValue]) async throws -> Bool {

@@ -1,6 +1,7 @@
 import Environment
 import Foundation
 import KafkaProtocol
+import TextCoding
 
 /// A Kafka client's properties file, with the names of the Java client or of librdkafka.
 ///

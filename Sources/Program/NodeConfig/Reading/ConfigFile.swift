@@ -1,4 +1,5 @@
 import Environment
+import TextCoding
 import Yams
 
 /// The configuration file, with Kafka's names for Kafka's settings and Martlet's own beside them: YAML, or Kafka's own `server.properties`

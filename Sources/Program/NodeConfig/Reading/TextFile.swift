@@ -1,5 +1,6 @@
 import Environment
 import Foundation
+import TextCoding
 
 /// Reads the files that people write for Martlet: settings, offsets, tokens. ``WrittenText`` decodes them all.
 package enum TextFile {
@@ -25,10 +26,11 @@ package enum TextFile {
                 if errno == EINTR { continue }
                 throw .system(errno)
             }
-            if count == 0 { return WrittenText.decode(bytes) }
+            if count == 0 { break }
             bytes += part[..<count]
             guard bytes.count <= bytesMax else { throw FileProblem(description: "it is larger than \(ByteSize(bytes: bytesMax))") }
         }
+        do { return try WrittenText.decode(bytes) } catch { throw FileProblem(description: error.description) }
     }
 }
 

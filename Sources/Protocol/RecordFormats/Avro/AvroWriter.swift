@@ -1,3 +1,5 @@
+import TextCoding
+
 /// Converts JSON to Avro's binary encoding. It accepts what `AvroReader` writes, and also unions in the form `{"BRANCH": value}`.
 struct AvroWriter {
     private let schema: AvroSchema
@@ -189,7 +191,7 @@ struct AvroWriter {
                 let part = try expect(value[name]?.literal.flatMap { UInt32($0) }, "an object with months, days and milliseconds")
                 bytes.appendLittleEndian(UInt64(part), count: 4)
             }
-        default: return try expect(value.string.flatMap(ValueParser.base64), "bytes in base64")
+        default: return try expect(value.string.flatMap(Base64URL.decode), "bytes in base64")
         }
         return bytes
     }

@@ -1,3 +1,5 @@
+import TextCoding
+
 /// Parsed JSON. Unlike Foundation's parsers, it keeps the order of members and every digit of a number.
 package enum JSONValue: Hashable, Sendable {
     package struct Member: Hashable, Sendable {
@@ -18,8 +20,7 @@ package enum JSONValue: Hashable, Sendable {
 
     /// - Throws: a `FormatError`.
     package init(parsing bytes: ArraySlice<UInt8>, allowingComments: Bool = false) throws {
-        var parser = JSONParser(
-            rest: bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes, allowsComments: allowingComments)
+        var parser = JSONParser(rest: WrittenText.withoutMark(bytes), allowsComments: allowingComments)
         self = try parser.document()
     }
 
@@ -41,8 +42,7 @@ package enum JSONValue: Hashable, Sendable {
     /// Parses the text of a schema. People edit that, so an error names the line.
     static func parseSchema(_ text: String, allowingComments: Bool = false) throws -> JSONValue {
         let bytes = ArraySlice(text.utf8)
-        var parser = JSONParser(
-            rest: bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes, allowsComments: allowingComments)
+        var parser = JSONParser(rest: WrittenText.withoutMark(bytes), allowsComments: allowingComments)
         do {
             let value = try parser.document()
             try value.checkMarks()

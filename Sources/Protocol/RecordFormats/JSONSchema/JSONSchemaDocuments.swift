@@ -1,4 +1,5 @@
 import Foundation
+import TextCoding
 
 /// A JSON Schema and its imports, indexed so that a `$ref` can be resolved. Nothing is ever fetched from a URL.
 struct JSONSchemaDocuments {
@@ -78,7 +79,7 @@ struct JSONSchemaDocuments {
     private static func split(_ reference: String) throws -> (path: String, fragment: String) {
         let path = reference.prefix { $0 != "#" }
         let fragment = String(reference[path.endIndex...].dropFirst())
-        let decoded = fragment.removingPercentEncoding ?? fragment
+        let decoded = PercentEncoding.decode(fragment) ?? fragment
         try FormatLimits.checkMarks(in: decoded)
         return (String(path), decoded)
     }

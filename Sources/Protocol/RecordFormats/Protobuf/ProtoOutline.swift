@@ -1,5 +1,6 @@
 import Foundation
 import SwiftProtobuf
+import TextCoding
 
 /// Reads only what decoding needs from a schema that `ProtoParser` or `ProtoDescriptorReader` rejects, but an outside registry has
 /// accepted. It skips options, ranges, services and extensions, and checks no names, so its result must never be printed.
@@ -63,7 +64,7 @@ struct ProtoOutline {
 
     /// Words with their dots, single signs, and strings. A string keeps its opening quote, so that it equals no other token.
     private static func tokens(of text: ArraySlice<UInt8>) throws -> [String] {
-        var rest = text.starts(with: [0xEF, 0xBB, 0xBF]) ? text.dropFirst(3) : text
+        var rest = WrittenText.withoutMark(text)
         var tokens: [String] = []
         while let first = rest.first {
             var count = 1

@@ -1,3 +1,5 @@
+import TextCoding
+
 /// The tokens of a .proto file: words with their dots, numbers, single signs, and strings with their quotes.
 struct ProtoTokens {
     private static let escapes: [(letter: Unicode.Scalar, byte: UInt8)] = [
@@ -12,7 +14,7 @@ struct ProtoTokens {
         try FormatLimits.checkMarks(in: text)
         let bytes = Array(text.utf8)
         self.bytes = bytes
-        var index = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0
+        var index = WrittenText.withoutMark(bytes[...]).startIndex
         while index < bytes.count {
             let start = index
             let first = bytes[index]

@@ -1,4 +1,5 @@
 import SwiftProtobuf
+import TextCoding
 
 /// Converts JSON to a Protobuf message by the ProtoJSON mapping.
 struct ProtoWriter {
@@ -97,7 +98,7 @@ struct ProtoWriter {
         switch kind {
         case .message, .unknown: return nil
         case .scalar(.string): return value.string.map { Array($0.utf8) }
-        case .scalar(.bytes): return value.string.flatMap(ValueParser.base64)
+        case .scalar(.bytes): return value.string.flatMap(Base64URL.decode)
         case .enumeration(_, _, isNull: true) where value.isNull: bits = 0
         case .enumeration(_, let numbers, _):
             bits = numbers[value.string ?? ""].map { UInt64(truncatingIfNeeded: $0) } ?? integer(Int32.self)

@@ -1,6 +1,7 @@
 import Authorization
 package import NIOCore
 package import RecordFormats
+import TextCoding
 
 /// A request of the REST API, with its route. The body is not parsed yet, so an event loop may create it.
 package struct RegistryRequest: Sendable {
@@ -42,18 +43,9 @@ package struct RegistryRequest: Sendable {
     }
 
     private static func decode(_ encoded: ArraySlice<UInt8>, isQuery: Bool) throws -> String {
-        var rest = encoded
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(rest.count)
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), rest.count >= 2, let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) {
-                bytes.append(code)
-                rest = rest.dropFirst(2)
-            } else {
-                bytes.append(isQuery && byte == UInt8(ascii: "+") ? 0x20 : byte)
-            }
+        guard let text = PercentEncoding.decode(String(decoding: encoded, as: UTF8.self), plusIsSpace: isQuery) else {
+            throw RegistryError(.badRequest, "The URL is not percent-encoded UTF-8")
         }
-        guard let text = String(validating: bytes, as: UTF8.self) else { throw RegistryError(.badRequest, "The URL is not UTF-8") }
         return text
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authorization
+import DisplayText
 import Foundation
 import KafkaClient
 
@@ -38,7 +39,7 @@ struct RefusedAccess: AsyncParsableCommand {
                         "node \(node) has dropped \(account.refusalsDropped) older entries, of the principals with the most denials")
                 }
                 return account.refusals.map { refusal in
-                    let last = Date(timeIntervalSince1970: Double(refusal.last.milliseconds) / 1000).formatted(.iso8601)
+                    let last = LogTime.text(seconds: Int(refusal.last.milliseconds / 1000))
                     return Line(
                         node: node, principal: refusal.principal, host: refusal.address, operation: "\(refusal.operation)",
                         resource: "\(refusal.resource)", times: refusal.times, last: last, isTrial: refusal.isTrial)

@@ -1,8 +1,8 @@
 import ArgumentParser
-import Browsing
 import ClusterTools
 import NIOCore
 import RecordFormats
+import TextCoding
 
 /// A schema in a file, and the subject that it is meant for.
 struct SchemaFileOptions: ParsableArguments {
@@ -47,16 +47,28 @@ struct SchemaFileOptions: ParsableArguments {
         do { return try SchemaProposal.Reference(text) } catch { throw ValidationError("--reference \(error)") }
     }
 
+    private func schemaText() throws -> String {
+        let bytes = Array(buffer: try InputStreamFile.contents(of: file))
+        let text: String
+        do { text = try WrittenText.decode(bytes) } catch { throw FormatError("\(file) cannot be read: \(error)") }
+        guard !WrittenText.isReadable(text), String(validating: bytes, as: UTF8.self) == nil else { return text }
+        // A comment may have any byte, and the parsers reject an odd one everywhere else except in a string.
+        let stringOrComment = #/"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//[^\n]*|/\*[\s\S]*?\*//#
+        for match in text.matches(of: stringOrComment) where match.output.first != "/" && !WrittenText.isReadable(match.output) {
+            let line = text[..<match.range.lowerBound].count(where: \.isNewline) + 1
+            throw FormatError("\(file), line \(line): a string is not UTF-8: save the file as UTF-8")
+        }
+        return text
+    }
+
     /// Reads the file.
     func proposal(_ options: SchemaCommandOptions) throws -> SchemaProposal {
         if file == "-", options.outside.schemaRegistry == nil { try options.cluster.choice().target().requirePasswordFromElsewhere() }
-        let bytes = LineSplitter.convertingUTF16(Array(buffer: try InputStreamFile.contents(of: file)))
-        guard let text = String(validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self) else {
-            throw FormatError("\(file) is not UTF-8")
-        }
+        let text = try schemaText()
         var language = try language()
         // Avro schemas are often in .json files too.
-        if type == nil, case .success(let json) = Result(catching: { try JSONValue(parsing: bytes[...], allowingComments: true) }),
+        if type == nil,
+            case .success(let json) = Result(catching: { try JSONValue(parsing: ArraySlice(text.utf8), allowingComments: true) }),
             json.items != nil || json.string != nil || ["record", "enum", "fixed"].contains(json["type"]?.string)
         {
             language = .avro

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterTools
 import RecordFormats
+import TextCoding
 
 struct ListSchemas: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -93,7 +94,7 @@ struct ShowSchema: AsyncParsableCommand {
     func run() async throws {
         let version = try await options.withRegistry { registry in
             guard let id else { return try await registry.version(number, of: subject ?? "") }
-            let query = subject.map { "&subject=\(RecordSchema.percentEncoded($0))" } ?? ""
+            let query = subject.map { "&subject=\(PercentEncoding.encode($0))" } ?? ""
             let use = try await registry.send("GET", "/schemas/ids/\(id)/versions?deleted=true\(query)").items?.first
             guard let owner = use?["subject"]?.string else { throw FormatError("no subject has the schema \(id)") }
             return try await registry.version(use?["version"]?.integer, of: owner)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterTools
 import DisplayText
+import Environment
 import Foundation
 import KafkaClient
 import NIOCore
@@ -154,13 +155,6 @@ struct RecordTemplate {
 
     /// The timestamp as strftime(3) formats it in UTC; "-" if the record has none.
     private static func time(_ timestamp: Int64, as format: String) -> String {
-        var seconds = time_t(timestamp / 1000)
-        var fields = tm()
-        guard timestamp >= 0, gmtime_r(&seconds, &fields) != nil else { return "-" }
-        // No conversion grows to more than 32 times its length.
-        var text = [CChar](repeating: 0, count: 32 * format.utf8.count + 1)
-        let capacity = text.count
-        let length = strftime(&text, capacity, format, &fields)
-        return String(decoding: text.prefix(length).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+        timestamp < 0 ? "-" : WallTime(milliseconds: timestamp).text(format)
     }
 }
