@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import NIOHTTP1
+import TextCoding
 
 /// The response of an object store, or of a service that issues credentials.
 struct StoreResponse {
@@ -18,7 +19,7 @@ struct StoreResponse {
 
     /// The names of objects in a list, and the token of the page that follows it.
     /// - Throws: if the listing is incomplete. S3 may send errors with status 200, and a restore must not mistake one for an empty archive.
-    func page() throws(ObjectStoreError) -> (names: [String], next: String?) {
+    func page() throws(ObjectStoreError) -> ObjectListing {
         let xml = XMLTexts(content)
         guard xml.isComplete, !xml.all("ListBucketResult").isEmpty else {
             throw .unavailable("its response is not a complete object listing")
@@ -26,8 +27,10 @@ struct StoreResponse {
         let names = xml.all("ListBucketResult", "Contents", "Key")
         let isTruncated = xml.first(named: "IsTruncated") == "true"
         let next = isTruncated ? xml.first(named: "NextContinuationToken") : nil
-        guard !isTruncated || next != nil || !names.isEmpty else { throw .unavailable("its object listing is truncated, without a token") }
-        return (xml.first(named: "EncodingType") == "url" ? names.map(PercentEncoding.decode) : names, next)
+        guard !isTruncated || next?.isEmpty == false else { throw .unavailable("its object listing is truncated, without a token") }
+        guard xml.first(named: "EncodingType") == "url" else { return ObjectListing(names: names, next: next) }
+        // A name that is not UTF-8 is not Martlet's, and must not fail the listing.
+        return ObjectListing(names: names.map { PercentEncoding.decode($0, plusIsSpace: true) ?? $0 }, next: next)
     }
 
     /// The error that the response reports; nil for success.

@@ -1,3 +1,4 @@
+import Algorithms
 package import ArchiveFormat
 package import Environment
 import KafkaProtocol
@@ -14,7 +15,7 @@ package struct ArchiveInventory: Sendable {
 
         package var topic: ClusterManifest.Topic
         package var standing: Standing
-        /// The objects in the store's listing, by partition. Some stores leave objects out.
+        /// The objects in the store's listing, by partition, in any order. Some stores leave objects out.
         package var listed: [Int32: [ArchivedName]]
 
         /// Whether no cluster has described the topic, so that its settings come from the footers of its objects.
@@ -70,9 +71,11 @@ package struct ArchiveInventory: Sendable {
     }
 
     /// Blocks.
-    /// - Parameter ownerEpoch: describe the archive as this earlier owner left it. 0 stands for Martlet 0.2.0.
+    /// - Parameters:
+    ///   - ownerEpoch: describe the archive as this earlier owner left it. 0 stands for Martlet 0.2.0.
+    ///   - keepsListing: if false, ``Entry/listed`` is empty for the manifest's topics. That saves memory, but no request.
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
-    package init(reading store: any ObjectStore, ownerEpoch: UInt32? = nil) throws {
+    package init(reading store: any ObjectStore, ownerEpoch: UInt32? = nil, keepsListing: Bool = true) throws {
         let latest = try ArchiveOwner.read(in: store)
         var owner = latest
         if let ownerEpoch, ownerEpoch < latest?.epoch ?? 0 {
@@ -85,7 +88,8 @@ package struct ArchiveInventory: Sendable {
         handover = try owner.flatMap { try Handover.read(of: $0, in: store) }
         let manifest = latest == nil ? nil : try ClusterManifest.read(ownerEpoch: owner?.epoch ?? 0, in: store)
         self.manifest = manifest
-        var listed = try Self.listObjects(in: store)
+        let skipped = keepsListing ? [] : manifest?.topics ?? []
+        var listed = try Self.listObjects(in: store, skipping: Set(skipped.map { Folder(name: $0.folder, id: $0.id) }))
         var entries = (manifest?.topics ?? []).map { topic in
             Entry(topic: topic, standing: .current, listed: listed.removeValue(forKey: Folder(name: topic.folder, id: topic.id)) ?? [:])
         }
@@ -213,21 +217,23 @@ package struct ArchiveInventory: Sendable {
     // MARK: - Without a manifest
 
     /// Ignores every name that Martlet would not give to an object.
-    private static func listObjects(in store: any ObjectStore) throws(ObjectStoreError) -> [Folder: [Int32: [ArchivedName]]] {
+    private static func listObjects(
+        in store: any ObjectStore, skipping skipped: Set<Folder>
+    ) throws(ObjectStoreError) -> [Folder: [Int32: [ArchivedName]]] {
         var found: [Folder: [Int32: [ArchivedName]]] = [:]
-        var last: String?
-        while case let page = try store.list("topics/", after: last), !page.isEmpty {
-            last = page.last
+        var pages = ListingPages("topics/", in: store)
+        while let page = try pages.next() {
             for name in page {
                 let parts = name.split(separator: "/")
                 guard parts.count == 5, let partition = Int32(parts[3]), partition >= 0 else { continue }
                 let folder = Folder(name: String(parts[1]), id: String(parts[2]))
                 let place = ArchivePlace(topic: folder.name, topicID: folder.id, partition: partition)
-                guard let object = place.parts(of: name), place.name(of: object) == name else { continue }
+                guard !skipped.contains(folder), let object = place.parts(of: name), place.name(of: object) == name else { continue }
                 found[folder, default: [:]][partition, default: []].append(object)
             }
         }
         return found.filter { KafkaUUID($0.key.id) != nil && TopicName.problem($0.key.name) == nil }
+            .mapValues { $0.mapValues { Array($0.uniqued()) } }
     }
 
     /// Takes the settings from the newest footer. A restore or a verification reports the objects that cannot be read here.
