@@ -206,6 +206,18 @@ def test_a_different_topic_of_the_same_name_gets_no_offsets(lost: Node, new_node
     assert "old " in node.martlet("archive", "status")
 
 
+def test_a_restored_publication_keeps_its_raw_format(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
+    lost.martlet("topics", "alter", "t", "--config", "seaweedmq.topic=shop/t", "--config", "seaweedmq.format=raw")
+    # As an earlier release has stored it.
+    lost.martlet("topics", "alter", "t", "--delete-config", "seaweedmq.format")
+    assert "seaweedmq.format" not in Confluent(lost.address).describe_configs("t")
+    flush(lost)
+    lost.kill()
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    restore(node)
+    assert Confluent(node.address).describe_configs("t")["seaweedmq.format"] == "raw"
+
+
 def test_a_restore_into_the_old_cluster_is_refused(lost: Node, new_node: NewNode, store: FaultyStore) -> None:
     node = archiving_node(new_node, store.endpoint, CONFIG)
     restore(node)

@@ -193,6 +193,22 @@ struct ConfigTests {
         #expect(alter(&image, replacesAll: true, other) == .invalidConfig)
     }
 
+    @Test func aNewPublicationOutsideTheGatewaysNamespaceGetsTheEnvelopeAndAnExistingOneKeepsItsFormat() {
+        var image = Self.imageWithTopic(["seaweedmq.topic": "shop/a"])
+        var format: String? { image.topics["a"]?.configs["seaweedmq.format"] }
+        #expect(format == nil, "older nodes would publish raw values")
+        image.replay(.raiseFeatureLevel(.publishingPositions))
+        #expect(alter(&image, set("segment.ms", "7")) == nil && format == nil)
+        #expect(alter(&image, replacesAll: true, set("seaweedmq.topic", "shop/a")) == nil && format == nil)
+        #expect(alter(&image, set("seaweedmq.topic", "")) == nil)
+        #expect(alter(&image, set("seaweedmq.topic", "shop/a")) == nil && format == "raw")
+
+        #expect(alter(&image, replacesAll: true, set("seaweedmq.topic", "kafka/a")) == nil && format == nil)
+        #expect(alter(&image, set("seaweedmq.topic", "shop/b")) == nil && format == "envelope")
+        #expect(alter(&image, replacesAll: true, set("seaweedmq.topic", "shop/b")) == nil && format == "envelope")
+        #expect(alter(&image, set("seaweedmq.topic", "shop/c"), set("seaweedmq.format", "raw")) == nil && format == "raw")
+    }
+
     @Test("who replaces all settings of a node leaves its state alone")
     func keepingState() {
         var image = Self.imageWithTopic()

@@ -185,6 +185,9 @@ package struct TopicRestore: Sendable {
         var configs = entry.topic.configs
         // A rehearsal must not publish into the original's destination.
         if options.isReadOnly { configs[TopicConfigs.seaweedmqTopic.name] = nil }
+        // The new topic would otherwise send envelopes to a destination that has raw values.
+        let format = TopicConfigs.seaweedmqFormat
+        if PublishingSettings.defaultsToEnvelope(configs) { configs[format.name] = format.value(in: configs) }
         // A restored topic is published from its start, even if it was archived during a reset.
         configs[TopicConfigs.seaweedmqReset.name] = nil
         guard entry.topic.isArchived else { return configs }

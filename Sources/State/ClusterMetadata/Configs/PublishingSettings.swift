@@ -45,6 +45,28 @@ enum PublishingSettings {
         }
     }
 
+    /// Whether the topic is published to a namespace that SeaweedFS's Kafka gateway does not serve. The gateway needs raw values.
+    static func defaultsToEnvelope(_ configs: [String: String]) -> Bool {
+        NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)).map { $0.namespace != PublishedCommit.namespace } ?? false
+    }
+
+    /// Gives a new publication the envelope, which keeps headers and null values. The format is stored as a setting, because a topic
+    /// without one is published as `raw` by all releases.
+    /// - Parameter old: empty for a new topic.
+    static func assignFormat(in new: inout [String: String], from old: [String: String], at level: FeatureLevel) {
+        let topic = TopicConfigs.seaweedmqTopic
+        let format = TopicConfigs.seaweedmqFormat
+        let raw = PublishingFormat.raw.rawValue
+        guard level >= FeatureLevel.publishingPositions, new[format.name] == nil else { return }
+        if defaultsToEnvelope(new) {
+            let keepsRawValues = topic.value(in: new) == topic.value(in: old) && format.value(in: old) == raw
+            if !keepsRawValues { new[format.name] = PublishingFormat.envelope.rawValue }
+        } else if topic.value(in: new).isEmpty, defaultsToEnvelope(old), old[format.name] == nil {
+            // The publication may be resumed, and its destination has raw values.
+            new[format.name] = raw
+        }
+    }
+
     /// SeaweedMQ cannot read or compact a topic that has both raw values and rows.
     static func problem(with configs: [String: String], after former: [String: String]) -> ConfigProblem? {
         let topic = TopicConfigs.seaweedmqTopic

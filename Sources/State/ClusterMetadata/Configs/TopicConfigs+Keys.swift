@@ -115,7 +115,8 @@ extension TopicConfigs {
         "Whether share groups may write their dead letters to this topic.")
     static let seaweedmqFormat = key(
         "seaweedmq.format", .string, "raw", .oneOf(PublishingFormat.allCases.map(\.rawValue)), broker: nil, isListedOnlyWhenSet: true,
-        "What SeaweedMQ gets of a record: its value, an envelope with all its parts, or the envelope and the columns of its schema.")
+        "What SeaweedMQ gets of a record: its value, an envelope with all its parts, or the envelope and the columns of its schema. "
+            + "Unless it is set, a new seaweedmq.topic outside the namespace kafka sets it to envelope.")
     package static let seaweedmqOffsetsEnable = key(
         "seaweedmq.offsets.enable", .boolean, "false", .any, broker: nil, isListedOnlyWhenSet: true,
         "Whether the committed offsets of consumer groups are copied to SeaweedFS's Kafka gateway. It needs the namespace kafka.")

@@ -38,6 +38,7 @@ extension MetadataImage {
             configs[operation.name] = try table.value(after: operation, limits)
         }
         ConfigOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
+        if case .topic = alteration.resource { PublishingSettings.assignFormat(in: &configs, from: table.current, at: featureLevel) }
         if let problem = table.problemTogether(configs) { throw table.refusal(problem) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
