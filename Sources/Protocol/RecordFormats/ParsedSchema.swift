@@ -248,8 +248,10 @@ package final class ParsedSchema: Sendable {
     }
 
     /// Encodes JSON in the form that decoding gives. The result is what follows the schema id.
-    /// - Parameter message: the name of a Protobuf message; nil for the first.
-    package func encode(json: ArraySlice<UInt8>, message: String? = nil) throws(FormatError) -> [UInt8] {
+    /// - Parameters:
+    ///   - message: the name of a Protobuf message; nil for the first.
+    ///   - isLiteral: whether Protobuf's well-known types are given by their fields, like other messages.
+    package func encode(json: ArraySlice<UInt8>, message: String? = nil, isLiteral: Bool = false) throws(FormatError) -> [UInt8] {
         // Defaults can make the result much larger than the input.
         let budget = StepBudget(limits.stepsMax + 64 * json.count, for: "encoding the record")
         return try FormatError.reporting {
@@ -258,12 +260,18 @@ package final class ParsedSchema: Sendable {
             case .avro(let schema): return try AvroWriter.payload(value, as: schema, budget)
             case .protobuf(_, let schema):
                 let (type, indexes) = try schema.message(named: message)
-                return try indexes + ProtoWriter(schema: schema, budget: budget).message(value, as: type, depth: 0)
+                return try indexes + ProtoWriter(schema: schema, budget: budget, isLiteral: isLiteral).message(value, as: type, depth: 0)
             case .json(_, let schema):
                 try JSONValidator(schema: schema, budget: budget).check(value)
                 return Array(value.compactText.utf8)
             }
         }
+    }
+
+    /// Empty unless the schema is Protobuf.
+    var recordMessages: [ProtoSchema.Message] {
+        guard case .protobuf(_, let schema) = model else { return [] }
+        return schema.recordMessages
     }
 
     private static func steps(for payload: ArraySlice<UInt8>, within batch: BatchBudget?) -> Int {

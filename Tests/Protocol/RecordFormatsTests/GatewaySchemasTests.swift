@@ -38,6 +38,11 @@ import Testing
         let cases: [(type: String, stored: Bytes, json: String)] = [
             (#"["null","string"]"#, text(""), "null"),
             (#"["null","string"]"#, field(15, row(["string": text("")])), #""""#),
+            (#"["string","null"]"#, [], "null"),
+            (#"{"type":"array","items":["null","int"]}"#, field(14, field(1, [])), "[null]"),
+            (#"{"type":"int","logicalType":"date"}"#, number(2, 20455), "20455"),
+            (#"{"type":"long","logicalType":"time-micros"}"#, number(3, 7), "7"),
+            (#"["null",{"type":"long","logicalType":"timestamp-millis"}]"#, field(15, row(["long": number(3, 5)])), "5"),
             (#""int""#, number(2, -3), "-3"),
             (#"{"type":"enum","name":"E","symbols":["A","B"]}"#, text("B"), #""B""#),
             (#"{"type":"map","values":"long"}"#, field(15, row(["b": number(3, 2), "a": number(3, 1)])), #"{"a":1,"b":2}"#),
@@ -92,6 +97,41 @@ import Testing
         let scalar = GatewaySchemas.Version(id: 9, schema: try ParsedSchema(type: .json, text: #"{"type":"string"}"#))
         #expect(try value(row(["value": text("a")]), scalar) == [0, 0, 0, 0, 9] + Array(#""a""#.utf8))
         #expect(GatewaySchemas(values: [scalar]).isInexact)
+    }
+
+    @Test func anEmptyStringIsNoNullInARowThatHasOne() throws {
+        let nullable = #"["null","string"]"#
+        let (new, old) = try (avro(2, ["a": nullable, "b": nullable]), avro(1, ["a": #""string""#, "b": nullable]))
+        #expect(try value(row(["a": text(""), "b": []]), new, old) == [0, 0, 0, 0, 1, 0, 0])
+    }
+
+    @Test func aProducersOwnMessageIsNoRowOfNulls() {
+        #expect(GatewaySchemas.isRow(row(["a": []])))
+        #expect(!GatewaySchemas.isRow(field(1, field(1, Array("a".utf8)))))
+    }
+
+    @Test func aKeyThatIsStoredAsProducedStaysSo() throws {
+        let schemas = try GatewaySchemas(keys: [avro(1, ["a": #""long""#])], values: [avro(2, ["c": #""long""#])])
+        let key: Bytes = [0, 0, 0, 0, 1, 2]
+        let record = try schemas.restore(key: key, value: row(["key_a": number(3, 1), "c": number(3, 3)]), needsSchema: true)
+        #expect(record?.key == key && record?.value == [0, 0, 0, 0, 2, 6])
+    }
+
+    @Test func aProtobufRowGetsTheIndexesOfTheFirstMessageThatItFits() throws {
+        let source = """
+            syntax = "proto3"; import "google/protobuf/struct.proto"; import "google/protobuf/timestamp.proto";
+            message A { int64 a = 1; }
+            message B { int64 b = 1; message C { google.protobuf.Timestamp at = 1; google.protobuf.Value any = 2; } }
+            """
+        let schemas = GatewaySchemas(values: [GatewaySchemas.Version(id: 9, schema: try ParsedSchema(type: .protobuf, text: source))])
+        let wellKnown = row(["at": field(15, row(["seconds": number(3, 5)])), "any": field(15, row(["bool_value": number(1, 1)]))])
+        let cases: [(stored: Bytes, payload: Bytes)] = [
+            (row(["a": number(3, 5)]), [0, 8, 5]), (wellKnown, [4, 2, 0, 10, 2, 8, 5, 18, 2, 32, 1]),
+        ]
+        for (stored, payload) in cases {
+            #expect(try schemas.restore(key: nil, value: stored, needsSchema: true, hasIndexes: true)?.value == [0, 0, 0, 0, 9] + payload)
+        }
+        #expect(throws: FormatError.self) { try schemas.restore(key: nil, value: wellKnown, needsSchema: true) }
     }
 
     @Test func aDamagedRowIsRejectedOrEncodedValidly() throws {

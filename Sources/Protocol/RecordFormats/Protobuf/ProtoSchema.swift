@@ -282,6 +282,17 @@ struct ProtoSchema: Sendable {
 
     // MARK: - Message indexes
 
+    /// The messages that a record can be: those at the top of the schema's own file, and then the nested ones.
+    var recordMessages: [Message] {
+        var found: [Message] = []
+        var open = roots[...]
+        while let type = open.popFirst() {
+            if !messages[type].isMapEntry, !messages[type].isImplied { found.append(messages[type]) }
+            open += messages[type].nested
+        }
+        return found
+    }
+
     /// A message of the schema's own file, and the encoded message indexes that name it in a record.
     /// - Parameter name: with or without the package; nil for the first message.
     func message(named name: String?) throws -> (type: Int, indexes: [UInt8]) {

@@ -4,15 +4,16 @@ import SwiftProtobuf
 struct ProtoWriter {
     let schema: ProtoSchema
     let budget: StepBudget
+    /// Whether the well-known types are given by their fields, like other messages.
+    var isLiteral = false
 
     func message(_ value: JSONValue, as index: Int, depth: Int) throws -> [UInt8] {
         try FormatLimits.check(depth: depth)
         let type = schema.messages[index]
         if type.name == "google.protobuf.Any", let url = value["@type"]?.string { return try any(value, url: url, depth: depth) }
         if type.name == "confluent.type.Decimal", value.members == nil { return try Self.decimal(value) }
-        guard let members = try Self.wellKnownMembers(value, of: type.name) ?? value.members else {
-            throw value.mismatch(expected: "an object")
-        }
+        let special = isLiteral ? nil : try Self.wellKnownMembers(value, of: type.name)
+        guard let members = special ?? value.members else { throw value.mismatch(expected: "an object") }
         var encoded = [Int: [UInt8]]()
         var oneofs = [String: String]()
         for member in members {

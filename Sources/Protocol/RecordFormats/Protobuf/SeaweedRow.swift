@@ -15,6 +15,17 @@ package struct SeaweedRow {
         }
     }
 
+    /// Whether the bytes have a row's outer form and one of these columns, whatever its values are.
+    package static func hasColumn(_ bytes: ArraySlice<UInt8>, among columns: Set<String>) -> Bool {
+        let names = Result { () throws -> [String] in
+            let fields = try ProtoFields([ProtoFields.Occurrence(encoding: .delimited, bytes: bytes)]) {}.byNumber
+            guard fields.count == 1, let entries = fields[1] else { return [] }
+            return try entries.map { entry in try ProtoFields([entry], charge: {})[1].bytes.validatedText() }
+        }
+        guard case .success(let found) = names else { return false }
+        return !columns.isDisjoint(with: found)
+    }
+
     /// The members are sorted, because Go writes a map in any order.
     /// - Returns: their names.
     private mutating func writeRecord(_ record: ProtoFields.Occurrence, depth: Int) throws -> [String] {

@@ -1,20 +1,26 @@
 /// Converts a ``GatewayRow`` to Avro's binary encoding. It applies no default and promotes no type, so that a row fits only the schemas
 /// that can have produced it.
 ///
-/// The gateway stores null as an empty string, another branch of a union as a record with the branch's name, and a decimal or a time of
-/// day as the text that Go prints for it.
+/// The gateway stores a branch of a union as a record with the branch's name, and a decimal as the text that Go prints for it. Since
+/// SeaweedFS 4.60, null is a value without a type, and dates and times are Avro's integers. Before, null was an empty string, a date was
+/// a timestamp, and a time of day was text.
 struct GatewayAvroWriter {
     private static let nanosecondsPerUnit: [Substring: Int128] = [
         "h": 3_600_000_000_000, "m": 60_000_000_000, "s": 1_000_000_000, "ms": 1_000_000, "\u{B5}s": 1000, "ns": 1,
     ]
 
     private let schema: AvroSchema
+    /// A gateway that has written a real null writes no empty string for one.
+    private let hasNulls: Bool
     private var output: [UInt8] = []
 
-    private init(_ schema: AvroSchema) { self.schema = schema }
+    private init(_ schema: AvroSchema, hasNulls: Bool) {
+        self.schema = schema
+        self.hasNulls = hasNulls
+    }
 
     static func payload(_ row: [String: GatewayRow.Value], as schema: AvroSchema) throws -> [UInt8] {
-        var writer = GatewayAvroWriter(schema)
+        var writer = GatewayAvroWriter(schema, hasNulls: row.values.contains(where: \.hasNull))
         var own = row
         if case .record(let fields) = schema.types[schema.root] {
             own = row.filter { name, _ in !name.hasPrefix(GatewaySchemas.keyPrefix) || fields.contains { $0.name == name } }
@@ -76,7 +82,8 @@ struct GatewayAvroWriter {
             return result
         }
         switch (schema.types[type], value) {
-        case (.null, .string("")): break
+        case (.null, .null): break
+        case (.null, .string("")) where !hasNulls: break
         case (.boolean, .boolean(let flag)): output.append(flag ? 1 : 0)
         case (.int, .int(let number)), (.long, .long(let number)): output.appendZigzag(number)
         case (.int(.date?), .timestamp(let microseconds)): output.appendZigzag(microseconds / 86_400_000_000)
