@@ -19,6 +19,8 @@ package protocol ImportFiles: AnyObject {
     func read(_ range: Range<Int>, ofChunk id: String, done: @escaping ImportDone<ByteBuffer>)
     /// Reads an offset that SeaweedMQ's Kafka gateway has stored; nil if the file does not exist.
     func commit(at path: String, done: @escaping ImportDone<ImportCommit?>)
+    /// Asks the brokers for the offset that each partition of a topic assigns next, in the order of ``ImportLayout/directories``.
+    func brokerEnds(ofTopic name: String, in namespace: String, done: @escaping ImportDone<[Int64]>)
 }
 
 /// Like a ``SourceConnection``, but confined to the thread of its ``ImportFiles``.
@@ -43,8 +45,16 @@ package struct ImportFile: Sendable {
         }
     }
 
+    /// Why the chunks are not simply the file's content.
+    package enum Obstacle: Sendable {
+        case encrypted
+        /// The content is in the entry itself, in remote storage, or in chunks that a manifest lists.
+        case indirect
+    }
+
     package var name: String
     package var chunks: [Chunk]
+    package var obstacle: Obstacle?
     /// What the attributes of a log file say about its offsets. Each bound is one too high if a record has caused a flush there.
     package var claimedOffsets: ClosedRange<Int64>?
     /// The names of the log files that a Parquet file was made from; nil if it does not say.
@@ -85,6 +95,8 @@ package struct ImportLayout: Sendable {
     package var columns: Set<String> = []
     /// Whether the Kafka gateway has derived the record type from a registry's schema.
     package var isTypedByGateway = false
+    /// The Iceberg table to which SeaweedMQ moves the topic's older records, as `NAMESPACE.NAME`.
+    package var table: String?
 
     package init(generation: Int64, directories: [String], retentionSeconds: Int64? = nil) {
         self.generation = generation

@@ -9,6 +9,9 @@ enum SecurityMismatch {
     static let tokenMissing = "it requires a signed token: put the key of its [jwt.filer_signing.read] into seaweedmq.signing-key-file"
     static let tokenRejected =
         "it rejects our token: seaweedmq.signing-key-file must hold the key of its [jwt.filer_signing.read], and the clocks must agree"
+    static let writeTokenRequired =
+        "Martlet signs no tokens for writes: unset grpc_require_token in the filer's security.toml. Only seaweedmq.offsets.enable and "
+        + "added partitions need this port"
     /// With TLS 1.3, a server checks the client's certificate after the client's handshake has ended, and its alert can get lost.
     static let closedAfterHandshake = "it closed the connection after the TLS handshake: \(acceptedCertificate)"
 

@@ -201,7 +201,7 @@ class SeaweedQueue:
             directory = f"{topic_directory}/{generations[-1]}/{partition}"
             records: list[tuple[bytes, bytes]] = []
             for name in self.names(directory):
-                if name.endswith((".offset", ".parquet")):
+                if name.endswith((".offset", ".parquet")) or name in (".fence", "consumers"):
                     continue
                 status, content = self._get(f"{directory}/{name}")
                 assert status == 200, f"{directory}/{name}: {status}"
@@ -220,14 +220,18 @@ def _token(key: str) -> str:
     return (signed + b"." + encoded(hmac.digest(key.encode(), signed, "sha256"))).decode()
 
 
-def log_entries(content: bytes) -> Iterator[tuple[bytes, bytes]]:
-    """Key and value of the entries of a log file: each has its length before it and is a message of protobuf."""
+def log_fields(content: bytes) -> Iterator[dict[int, bytes | int]]:
+    """The entries of a log file: each has its length before it and is a message of protobuf."""
     at = 0
     while at < len(content):
         size = int.from_bytes(content[at : at + 4], "big")
-        fields = _fields(content[at + 4 : at + 4 + size])
-        yield fields.get(4, b""), fields.get(3, b"")
+        yield _fields(content[at + 4 : at + 4 + size])
         at += 4 + size
+
+
+def log_entries(content: bytes) -> Iterator[tuple[bytes, bytes]]:
+    """Key and value of the entries of a log file."""
+    return ((fields.get(4, b""), fields.get(3, b"")) for fields in log_fields(content))
 
 
 def row(record_value: bytes) -> dict[str, bytes | int]:

@@ -107,7 +107,7 @@ import Testing
         try link()
         for fault in Fault.allCases.shuffled(using: &random) + [.nodeKilled] {
             queue.publish(Int.random(in: 1...5, using: &random))
-            queue.flush(to: fault == .oldTimestamps ? "1999" : nil, copies: fault == .repeatedChunk ? 2 : 1)
+            queue.flush(to: fault == .oldTimestamps ? SimulatedQueue.oldFile : nil, copies: fault == .repeatedChunk ? 2 : 1)
             queue.isFilerDown = fault == .filerKilled
             try pair.run(for: .milliseconds(Int.random(in: 300...1500, using: &random)))
             queue.isFilerDown = false
@@ -131,7 +131,7 @@ import Testing
     @Test func aChunkInAnOldFileIsFoundWithoutLaterOnes() throws {
         try link()
         queue.publish(2)
-        queue.flush(to: "1999")
+        queue.flush(to: SimulatedQueue.oldFile)
         try pair.run { node.end == 12 }
         #expect(try values() == queue.stored)
     }

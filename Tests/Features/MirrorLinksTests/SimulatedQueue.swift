@@ -8,21 +8,30 @@ import Synchronization
 /// SeaweedMQ with the topic `kafka/orders`: a broker that acknowledges from memory, and the files of a filer.
 final class SimulatedQueue: ImportFiles, ImportRegistry {
     static let topic = "/topics/kafka/orders"
+    /// It sorts before all other log files.
+    static let oldFile = "1999-01-01-00-00-00"
     private static let commits = "/topics/kafka/.meta/consumer_offsets"
 
     var now = Instant.origin
     var isFilerDown = false
+    var isBrokerDown = false
+    /// Whether new files are named as since SeaweedFS 4.57.
+    var isFenced = false
+    /// Applies to new files.
+    var obstacle: ImportFile.Obstacle?
     var layout: ImportLayout? = ImportLayout(generation: 1_000_000_000, directories: ["\(SimulatedQueue.topic)/v1/0000-2520"])
     /// The log files of partition 0, by name.
     var logs: [String: [ImportFile.Chunk]] = [:]
     var chunks: [String: ByteBuffer] = [:]
     var parquetFiles: [ImportFile] = []
+    var otherNames = ["checkpoint.offset", "consumers", ".fence", "0-martlet-range.offset"]
     var schemas = GatewaySchemas()
     private(set) var chunksRead: Set<String> = []
     private(set) var commitReads = 0
     private var earlier: [(directory: ImportDirectory, files: [ImportFile])] = []
     /// By file name.
     private var claimedOffsets: [String: ClosedRange<Int64>] = [:]
+    private var obstacles: [String: ImportFile.Obstacle] = [:]
     private var wasFlushedByRecord = false
     /// The offset of the group `g` in partition 0.
     var committed: ImportCommit?
@@ -73,10 +82,11 @@ final class SimulatedQueue: ImportFiles, ImportRegistry {
             bytes.writeInteger(UInt32(entry.count))
             bytes.writeBytes(entry)
         }
-        let name = file ?? "\(200_000 + serial)0"
+        let name = file ?? newName(firstOffset: first)
+        obstacles[name] = obstacle
         let (lowest, highest) = (first + (wasFlushedByRecord ? 1 : 0), last + (byNextRecord ? 1 : 0))
         wasFlushedByRecord = byNextRecord
-        if hasAttributes, lowest > 0, lowest <= highest {
+        if hasAttributes, lowest > 0 || isFenced, lowest <= highest {
             let former = claimedOffsets[name] ?? lowest...highest
             claimedOffsets[name] = min(former.lowerBound, lowest)...max(former.upperBound, highest)
         }
@@ -88,6 +98,12 @@ final class SimulatedQueue: ImportFiles, ImportRegistry {
         stored += memory.map(\.value).filter { !$0.isEmpty }
         flushed += memory
         memory = []
+    }
+
+    private func newName(firstOffset: Int64) -> String {
+        func digits(_ number: Int64, _ count: Int) -> String { String((String(repeating: "0", count: count) + "\(number)").suffix(count)) }
+        let time = "2020-01-01-\(digits(serial / 1000, 2))-\(digits(serial / 10, 2))-\(digits(serial * 10, 2))"
+        return isFenced ? "\(time).\(digits(firstOffset, 20))" : time
     }
 
     /// The leader dies, and its follower writes the records in memory and some flushed ones, with offsets of its own.
@@ -120,6 +136,7 @@ final class SimulatedQueue: ImportFiles, ImportRegistry {
         logs.map { name, chunks in
             var file = ImportFile(name: name, chunks: chunks)
             file.claimedOffsets = claimedOffsets[name]
+            file.obstacle = obstacles[name]
             return file
         }
     }
@@ -166,7 +183,7 @@ final class SimulatedQueue: ImportFiles, ImportRegistry {
             case Self.commits where committed != nil: [ImportFile(name: "g")]
             case "\(Self.commits)/g" where committed != nil: [ImportFile(name: "orders")]
             case _ where directory == layout?.directories.first:
-                logFiles + parquetFiles + [ImportFile(name: "checkpoint.offset")]
+                logFiles + parquetFiles + otherNames.map { ImportFile(name: $0) }
             default: earlier.first { $0.directory.path == directory }?.files ?? []
             }
         respond(all.filter { $0.name > name }.sorted { $0.name < $1.name }, done)
@@ -178,6 +195,11 @@ final class SimulatedQueue: ImportFiles, ImportRegistry {
 
     func earlierPartitions(ofTopic directory: String, before generation: Int64, done: @escaping ImportDone<[ImportDirectory]>) {
         respond(earlier.map(\.directory), done)
+    }
+
+    func brokerEnds(ofTopic name: String, in namespace: String, done: @escaping ImportDone<[Int64]>) {
+        guard !isBrokerDown else { return after(.zero) { done(.failure(SourceFailure(.unreachable, "the broker is down"))) } }
+        respond((layout?.directories ?? []).indices.map { $0 == 0 ? nextOffset : 0 }, done)
     }
 
     func schemas(ofTopic topic: String, done: @escaping ImportDone<GatewaySchemas>) { respond(schemas, done) }

@@ -12,6 +12,8 @@ private struct BrokerModel {
         var id: Int
     }
 
+    /// Since SeaweedFS 4.57, a former broker can write no file, and the next one continues after the files.
+    var isFenced = false
     var next: Int64 = 0
     var lastTime: Int64 = 0
     var buffer: [Record] = []
@@ -39,13 +41,15 @@ private struct BrokerModel {
     mutating func write(_ keyPath: WritableKeyPath<Self, [Record]>, counting following: Int64? = nil) {
         let buffer = self[keyPath: keyPath]
         guard let first = buffer.first, let last = buffer.last else { return }
-        let name = RecordTimes.name(first.time)
+        let name = RecordTimes.name(first.time) + (isFenced ? ".\(String(repeating: "0", count: 14))\(100_000 + first.number)" : "")
         var file = files[name] ?? MQListing.Entry()
         file.path = "/topics/a/b/v/0000-2520/\(name)"
         var chunk = MQListing.Chunk()
         (chunk.id, chunk.size) = ("1,\(written.count)", Int64(buffer.count))
         file.chunks.append(chunk)
-        if first.number > 0 {
+        if isFenced {
+            file.attributes = ["offset_max": last.number, "ts_max": last.time].mapValues { withUnsafeBytes(of: $0.bigEndian) { Data($0) } }
+        } else if first.number > 0 {
             let former = file.attributes["offset_max"].map { $0.reduce(Int64(0)) { $0 << 8 | Int64($1) } } ?? 0
             file.attributes["offset_max"] = withUnsafeBytes(of: max(former, following ?? last.number).bigEndian) { Data($0) }
         }
@@ -56,6 +60,12 @@ private struct BrokerModel {
     }
 
     mutating func kill(_ dice: inout Dice) {
+        guard !isFenced else {
+            buffer = []
+            next = written.values.map { $0.number + 1 }.max() ?? 0
+            lastTime = written.values.map(\.time).max() ?? 0
+            return
+        }
         if Bool.random(using: &dice) { lateBuffer = buffer }
         buffer = []
         lastTime = 0
@@ -67,9 +77,10 @@ private struct BrokerModel {
 }
 
 /// Each stream resends the partition's log from the offset that its predecessor reported as stored.
-@Test(arguments: 1...150) func nothingCountsAsStoredThatIsNotOnDisk(seed: UInt64) throws {
+@Test(arguments: 1...150, [false, true]) func nothingCountsAsStoredThatIsNotOnDisk(seed: UInt64, isFenced: Bool) throws {
     var dice = Dice(seed)
     var broker = BrokerModel()
+    broker.isFenced = isFenced
     var now = WallTime(milliseconds: 1_798_147_775_000)
     var timestamps: [Int64] = []
     var stored = 0
@@ -90,6 +101,7 @@ private struct BrokerModel {
 
         func look() {
             for chunk in mark.note(broker.list(after: mark.listAfter), lastNumber: records.lastNumber) {
+                #expect(!isFenced, "such a chunk may be encrypted")
                 var last = MQLogEntry()
                 (last.timeNs, last.offset) = (broker.written[chunk.id]!.time, broker.written[chunk.id]!.number)
                 mark.note(chunk, last: last)

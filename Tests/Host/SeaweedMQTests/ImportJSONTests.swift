@@ -38,6 +38,27 @@ import Testing
         #expect(listing.files.map(\.sources) == [nil, ["1"]])
     }
 
+    @Test func aListingSaysWhichFilesHaveNoPlainChunks() throws {
+        let files = [
+            #""FileSize":7,"Content":null,"chunks":[{"size":7,"is_compressed":true}]"#, #""FileSize":0"#,
+            #""chunks":[{"size":7},{"size":7,"cipher_key":"AQ=="}]"#, #""chunks":[{"is_chunk_manifest":true}]"#, #""Content":"AQ==""#,
+            #""FileSize":7"#,
+        ]
+        let entries = files.map { #"{"FullPath":"/a",\#($0)}"# }.joined(separator: ",")
+        let listing: ImportListingJSON = try decode(#"{"Entries":[\#(entries)],"ShouldDisplayLoadMore":false}"#)
+        #expect(listing.files.map(\.obstacle) == [nil, nil, .encrypted, .indirect, .indirect, .indirect])
+    }
+
+    @Test func aTopicHasItsTableAndItsLeaders() throws {
+        let assignment = #"{"partition":{"ringSize":2520,"rangeStop":2520,"unixTimeNs":"7"},"leaderBroker":"mq:17777","epoch":"3"}"#
+        let table = #"{"tableBucketArn":"arn","namespace":"shop","name":"history"}"#
+        let topic: ImportTopicJSON = try decode(#"{"brokerPartitionAssignments":[\#(assignment)],"table":\#(table)}"#)
+        #expect(topic.layout(in: "/t")?.table == "shop.history")
+        #expect(topic.assignments.map(\.leaderBroker) == ["mq:17777"] && topic.assignments.map(\.partition.unixTimeNs) == [7])
+        let plain: ImportTopicJSON = try decode(#"{"brokerPartitionAssignments":[\#(assignment)],"table":null}"#)
+        #expect(plain.layout(in: "/t")?.table == nil)
+    }
+
     @Test(arguments: [1, 2, 3, 11, 32, 50])
     func aDirectorysNameGivesItsPartition(count: Int) {
         let size = 2520 / count

@@ -93,6 +93,23 @@ private let now = WallTime(milliseconds: 1_798_147_775_000)
     #expect(mark.number == -1)
 }
 
+@Test func eachNameInAPartitionsDirectoryHasOneKind() {
+    let time = "2026-12-24-21-29-40"
+    let fenced = "\(time).00000000000000000100"
+    let names: [(PartitionFileName, [String])] = [
+        (.log, [time]), (.fencedLog, [fenced]), (.parquet, ["\(time).parquet", "\(fenced).parquet"]),
+        (.bookkeeping, [".fence", "consumers", "checkpoint.offset", "0-martlet-range.offset"]),
+        (.unknown, ["", "2026", "\(time).", "\(time).100", "\(fenced).1", "-------------------", ".lease"]),
+    ]
+    for (kind, examples) in names { #expect(examples.allSatisfy { PartitionFileName($0) == kind }, "\(examples)") }
+}
+
+@Test func aFileWithAnUnknownNameEndsPublishingInsteadOfRepeatingIt() throws {
+    let unknown: (name: String, size: Int64, highest: Int64?) = ("2026-12-24-21-29-40_next", 8, 7)
+    #expect(throws: CallFailure.self) { try StoredMark.checkNames(try entries([unknown, ("checkpoint.offset", 8, nil)])) }
+    try StoredMark.checkNames(try entries([unknown, ("2026-12-24-21-29-41", 8, 7), ("notes", 8, nil)]))
+}
+
 @Test(arguments: 1...30) func theLastEntryOfABufferIsFoundWhereverItIsCut(seed: UInt64) throws {
     var dice = Dice(seed)
     var buffer = ByteBuffer()

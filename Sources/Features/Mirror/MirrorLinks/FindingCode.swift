@@ -96,6 +96,15 @@ struct FindingCode {
     /// SeaweedMQ has records that the import does not read. It blocks a planned promotion. Remedy: Follow the advice in the message,
     /// or accept the loss with `martlet mirror promote --accept-differences`.
     static let historyUnread = Self("history-unread", .warning)
+    /// A partition in SeaweedMQ has a file that is encrypted or has an unknown name. The import waits where its records may belong.
+    /// Remedy: Follow the advice in the message, or give up these records with `martlet mirror promote --force`.
+    static let fileUnreadable = Self("file-unreadable", .blocker)
+    /// A SeaweedMQ broker has acknowledged records that are in no log file. It blocks a planned promotion. Remedy: Stop the publishers
+    /// and repeat the command. If the broker has lost them in a crash, add `--accept-differences`.
+    static let brokerAhead = Self("broker-ahead", .warning)
+    /// A SeaweedMQ broker has not reported its end offsets. It blocks a planned promotion. Remedy: Start the broker and repeat the
+    /// command, or add `--accept-differences`.
+    static let brokerUnavailable = Self("broker-unavailable", .warning)
     /// An imported topic has other offsets or other bytes than at SeaweedMQ's Kafka gateway. It blocks a planned promotion. Remedy: Check
     /// its applications, and run `martlet mirror promote --accept-differences`.
     static let importDiffers = Self("import-differs", .warning)

@@ -23,6 +23,9 @@ struct CallFailure: Error, Hashable, CustomStringConvertible {
         self.init(reported.isEmpty ? name : "\(name): \(reported)")
     }
 
+    /// Whether the call has ended with gRPC's status 16.
+    var isUnauthenticated: Bool { description.hasPrefix(Self.names[16]) }
+
     /// The names of gRPC's status codes, by number.
     private static let names = [
         "ok", "cancelled", "error", "invalid argument", "deadline exceeded", "not found", "already exists", "permission denied",

@@ -1,3 +1,4 @@
+import Environment
 import NIOCore
 import NIOHTTP1
 import SwiftProtobuf
@@ -67,9 +68,19 @@ final class FilerClient {
         listPage(directory, query: "limit=1&namePattern=\(Self.escaped("*.parquet"))").map { !$0.entries.isEmpty }
     }
 
-    /// Whether a partition's directory has a log file or a Parquet file. Their names begin with a year, and so sort before the others.
+    /// Whether a partition's directory has a log file or a Parquet file. Their names begin with a year, and so sort first after "1".
     func hasRecords(_ directory: String) -> EventLoopFuture<Bool> {
-        listPage(directory, query: "limit=1").map { $0.entries.first?.name.first?.isNumber ?? false }
+        firstName(in: directory, after: "1").map(PartitionFileName.beginsWithTime)
+    }
+
+    /// Whether a broker of SeaweedFS 4.57 or later has loaded the partition.
+    func isFenced(_ directory: String) -> EventLoopFuture<Bool> {
+        firstName(in: directory, after: String(PartitionFileName.fence.dropLast())).map { $0 == PartitionFileName.fence }
+    }
+
+    /// Empty if there is none.
+    private func firstName(in directory: String, after name: String) -> EventLoopFuture<String> {
+        listPage(directory, query: "limit=1&lastFileName=\(name)").map { $0.entries.first?.name ?? "" }
     }
 
     /// Whether there is a file.
@@ -101,4 +112,19 @@ final class FilerClient {
 
 extension MQListing.Entry {
     var name: String { String(path.suffix(from: path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex)) }
+    var kind: PartitionFileName { PartitionFileName(name) }
+
+    /// The time and the number of a log file's last record, if its attributes are exact. Its chunk may be encrypted.
+    var lastEntry: MQLogEntry? {
+        guard kind == .fencedLog, let time = integer("ts_max"), let number = integer("offset_max") else { return nil }
+        var entry = MQLogEntry()
+        entry.timeNs = time
+        entry.offset = number
+        return entry
+    }
+
+    func integer(_ attribute: String) -> Int64? {
+        guard let bytes = attributes[attribute].map({ [UInt8]($0) }), bytes.count == 8 else { return nil }
+        return Int64(bitPattern: bytes.reduce(0) { $0 << 8 | UInt64($1) })
+    }
 }

@@ -50,7 +50,8 @@ final class FilerWriter {
         let own = NIOLoopBound(self, eventLoop: loop)
         return create(request, at: filer).flatMapError { error in
             own.value.noteFailure(of: filer)
-            let failure = "the filer at \(filer), on its gRPC port \(filer.port + Self.portDistance): \(error)"
+            let advice = (error as? CallFailure)?.isUnauthenticated == true ? " (\(SecurityMismatch.writeTokenRequired))" : ""
+            let failure = "the filer at \(filer), on its gRPC port \(filer.port + Self.portDistance): \(error)\(advice)"
             return own.value.send(request, to: untried.dropFirst(), failures: failures + [failure])
         }
     }

@@ -3,18 +3,20 @@ import Foundation
 package import NIOCore
 import NIOHTTP1
 
-/// Reads SeaweedMQ's topics from the filers. It asks no broker: a broker returns records without their offsets, and records that a crash
-/// may still lose. Confined to one event loop.
+/// Reads SeaweedMQ's topics from the filers. It asks the brokers only for end offsets, because they also return records that a crash may
+/// still lose. Confined to one event loop.
 package final class FilerImportFiles: ImportFiles {
     private static let pieceBytes = 8 << 20
     private static let entriesMax = 1000
 
     private let filers: FilerPool
+    private let brokers: BrokerEnds
     private let environment: any NodeEnvironment
     private let loop: any EventLoop
 
     package init(_ servers: SeaweedServers, environment: any NodeEnvironment, on loop: any EventLoop) {
         filers = FilerPool(servers, clock: environment.clock, on: loop, PublisherTimeouts())
+        brokers = BrokerEnds(servers, on: loop)
         self.environment = environment
         self.loop = loop
     }
@@ -63,6 +65,19 @@ package final class FilerImportFiles: ImportFiles {
 
     package func commit(at path: String, done: @escaping ImportDone<ImportCommit?>) {
         decode(ImportCommitJSON.self, at: path) { done($0.map { $0?.commit }) }
+    }
+
+    package func brokerEnds(ofTopic name: String, in namespace: String, done: @escaping ImportDone<[Int64]>) {
+        var topic = MQTopic()
+        topic.namespace = namespace
+        topic.name = name
+        decode(ImportTopicJSON.self, at: "\(topic.directory)/topic.conf") { [self, topic] result in
+            let assignments: [MQAssignment]
+            do throws(SourceFailure) { assignments = try result.get()?.assignments ?? [] } catch { return done(.failure(error)) }
+            brokers.ends(of: topic, assignments).assumeIsolated().whenComplete { ends in
+                done(ends.mapError { SourceFailure(.unreachable, "\($0)") })
+            }
+        }
     }
 
     package func read(_ range: Range<Int>, ofChunk id: String, done: @escaping ImportDone<ByteBuffer>) {

@@ -46,11 +46,12 @@ final class GatewayOffsetFiles {
         }
     }
 
-    func save(_ map: MQOffsetMap, of partition: PublishedPartition, at place: PublishTarget) -> EventLoopFuture<Void> {
+    /// - Parameter savesRange: false since SeaweedFS 4.57. Such a broker needs no help, and would take its log start from the range.
+    func save(_ map: MQOffsetMap, of partition: PublishedPartition, at place: PublishTarget, savesRange: Bool) -> EventLoopFuture<Void> {
         let content: [UInt8]
         do { content = try map.serializedBytes() } catch { return loop.makeFailedFuture(error) }
         let saved = writer.write(content, as: "\(partition.partition)", in: Self.mapDirectory(partition.topic))
-        guard let last = map.lastNumber else { return saved }
+        guard savesRange, let last = map.lastNumber else { return saved }
         return saved.and(saveRange(upTo: last, at: place)).map { _ in }
     }
 
@@ -66,14 +67,14 @@ final class GatewayOffsetFiles {
     }
 
     /// The map that a new stream continues. It replaces that of another generation or Kafka topic before any record is sent.
-    func openMap(of partition: PublishedPartition, at place: PublishTarget) -> EventLoopFuture<MQOffsetMap> {
+    func openMap(of partition: PublishedPartition, at place: PublishTarget, savesRange: Bool) -> EventLoopFuture<MQOffsetMap> {
         let own = NIOLoopBound(self, eventLoop: loop)
         let generation = place.partition.unixTimeNs
         return map(of: partition.topic, partition: partition.partition).flatMap { found in
             var map = found.generation == generation && found.isOf(partition.source) ? found : MQOffsetMap()
             map.generation = generation
             map.source = partition.source
-            return own.value.save(map, of: partition, at: place).map { [map] in map }
+            return own.value.save(map, of: partition, at: place, savesRange: savesRange).map { [map] in map }
         }
     }
 

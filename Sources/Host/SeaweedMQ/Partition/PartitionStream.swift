@@ -38,6 +38,8 @@ final class PartitionStream {
     /// The stored records before this offset are in the filer's ``MQOffsetMap``.
     private var mappedBefore: Int64?
     private var brokerCount = BrokerCount.settled
+    /// Whether a broker of SeaweedFS 4.57 or later has had the partition before this stream. Such a broker counts correctly.
+    private var wasFenced = false
     private var timer: Scheduled<Void>?
     private var topicCheck: Scheduled<Void>?
     /// The error of the last filer poll; nil if it succeeded.
@@ -88,9 +90,13 @@ final class PartitionStream {
     private func openMap(of place: PublishTarget) -> EventLoopFuture<Void> {
         guard partition.mapsOffsets, isOpening else { return hub.loop.makeSucceededVoidFuture() }
         let own = NIOLoopBound(self, eventLoop: hub.loop)
-        return hub.offsets.openMap(of: partition, at: place).map { map in
+        return hub.filer.isFenced(place.directory).flatMap { isFenced -> EventLoopFuture<MQOffsetMap> in
+            let stream = own.value
+            stream.wasFenced = isFenced
+            return stream.hub.offsets.openMap(of: stream.partition, at: place, savesRange: !isFenced)
+        }.map { map in
             own.value.records.map = map
-            own.value.brokerCount = map.lastNumber == 0 ? .tooHigh : .unchecked
+            own.value.brokerCount = map.lastNumber == 0 && !own.value.wasFenced ? .tooHigh : .unchecked
         }
     }
 
@@ -127,17 +133,19 @@ final class PartitionStream {
     /// The time of the last record on disk, or 0 if it is too old to matter. Nil if it is unknown.
     /// - Parameter files: the partition's recent files.
     private func lastStoredTime(of place: PublishTarget, _ files: [MQListing.Entry]) -> EventLoopFuture<Int64?> {
-        guard let newest = files.last(where: { StoredMark.isLog($0.name) }) else {
+        do throws(CallFailure) { try StoredMark.checkNames(files) } catch { return hub.loop.makeFailedFuture(error) }
+        guard let newest = files.last(where: \.kind.isLog) else {
             // A Parquet file is named by its first record, and may end with recent ones.
             return hub.filer.hasParquet(place.directory).map { $0 ? nil : 0 }
         }
+        if let last = newest.lastEntry { return hub.loop.makeSucceededFuture(last.timeNs) }
         guard let buffer = newest.chunks.last else { return hub.loop.makeSucceededFuture(nil) }
         return hub.filer.lastEntry(of: buffer).map { $0?.timeNs }
     }
 
     private func begin(_ place: PublishTarget, _ files: [MQListing.Entry], _ lastStored: Int64?, isEmpty: Bool) {
         guard case .opening(let waiting) = state, let call else { return }
-        let times = RecordTimes(now: hub.clock.wallTime, newest: files.map(\.name).filter(StoredMark.isLog).max(), lastStored: lastStored)
+        let times = RecordTimes(now: hub.clock.wallTime, newest: files.filter(\.kind.isLog).map(\.name).max(), lastStored: lastStored)
         state = .open(Publication(call: call, place: place, times: times, mark: StoredMark(first: times.fresh, files: files)))
         events(.opened(generation: place.partition.unixTimeNs, isEmpty: isEmpty))
         send(waiting)
@@ -212,7 +220,8 @@ final class PartitionStream {
         let end = records.storedBefore
         guard case .open(let open) = state, let map = records.map, end != mappedBefore else { return hub.loop.makeSucceededVoidFuture() }
         let own = NIOLoopBound(self, eventLoop: hub.loop)
-        return hub.offsets.save(map, of: partition, at: open.place).map { own.value.mappedBefore = end }
+        let savesRange = !wasFenced && !open.mark.hasFencedLogs
+        return hub.offsets.save(map, of: partition, at: open.place, savesRange: savesRange).map { own.value.mappedBefore = end }
     }
 
     /// Compares the broker's count with the numbers that it has assigned. Records on their way raise the count, and could hide that it
@@ -282,6 +291,7 @@ final class PartitionStream {
         state = .open(publication)
         records.note(publication.mark)
         guard !records.isAllStored else { return hub.loop.makeSucceededVoidFuture() }
+        do throws(CallFailure) { try StoredMark.checkNames(files) } catch { return hub.loop.makeFailedFuture(error) }
         let own = NIOLoopBound(self, eventLoop: hub.loop)
         // The newest buffers prove the most. The next polls read the others, if records still wait.
         return EventLoopFuture.andAllSucceed(

@@ -1,3 +1,4 @@
+import Environment
 import NIOCore
 import SwiftProtobuf
 
@@ -7,6 +8,8 @@ import SwiftProtobuf
 /// `offset_max` is the file's highest record number, or the next. Numbers alone prove nothing, because a killed broker reuses some. But a
 /// file named by a timestamp from ``RecordTimes/fresh`` on holds only this stream's records, and all earlier records are on disk too. Of an
 /// earlier file, the last entry is read: whichever stream wrote it, the records up to both its number and its time are on disk.
+///
+/// Since SeaweedFS 4.57, each buffer has its own file, whose attributes describe its last entry exactly. Nothing is read then.
 struct StoredMark {
     /// All records up to this number are on disk; -1: none.
     private(set) var number: Int64 = -1
@@ -17,6 +20,8 @@ struct StoredMark {
     /// Buffers that need not be read: they were on disk before the stream, or have been read.
     private var known: Set<String>
     private var newest: String
+    /// The name of the newest file with exact attributes; empty if there is none.
+    private var newestFenced: String
 
     private static let earlyEntriesMax = 64
 
@@ -31,7 +36,10 @@ struct StoredMark {
         firstName = RecordTimes.name(first)
         newest = Self.oldest(first)
         known = Set(files.flatMap(\.chunks).map(\.id))
+        newestFenced = files.last { $0.kind == .fencedLog }?.name ?? ""
     }
+
+    var hasFencedLogs: Bool { !newestFenced.isEmpty }
 
     /// Files up to this name need not be listed. The newest may still grow, so it has to be.
     var listAfter: String { String(newest.dropLast()) }
@@ -40,10 +48,17 @@ struct StoredMark {
     /// - Returns: the buffers whose last entry must be read to advance the mark.
     mutating func note(_ files: [MQListing.Entry], lastNumber: Int64 = -1) -> [MQListing.Chunk] {
         var unread: [MQListing.Chunk] = []
-        for file in files where Self.isLog(file.name) {
+        for file in files where file.kind.isLog {
+            if let last = file.lastEntry {
+                guard file.name > newestFenced else { continue }
+                newestFenced = file.name
+                newest = max(newest, file.name)
+                note(last: last)
+                continue
+            }
             if file.name >= firstName {
                 newest = max(newest, file.name)
-                if let highest = file.attributes["offset_max"].flatMap({ Self.integer(Array($0)) }) {
+                if let highest = file.integer("offset_max") {
                     // A record that makes the broker flush is counted in that file, but stays in memory. If more records follow it, a
                     // later file settles that. Otherwise the buffer must be read.
                     number = max(number, max(highest, 0) - 1)
@@ -60,6 +75,10 @@ struct StoredMark {
     /// - Parameter last: the buffer's last entry.
     mutating func note(_ buffer: MQListing.Chunk, last: MQLogEntry) {
         known.insert(buffer.id)
+        note(last: last)
+    }
+
+    private mutating func note(last: MQLogEntry) {
         if last.timeNs >= first {
             number = max(number, last.offset)
         } else {
@@ -67,12 +86,13 @@ struct StoredMark {
         }
     }
 
-    static func isLog(_ name: String) -> Bool {
-        name.utf8.count == 19 && name.utf8.allSatisfy { $0 == UInt8(ascii: "-") || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
-    }
-
-    private static func integer(_ bytes: [UInt8]) -> Int64? {
-        bytes.count == 8 ? Int64(bitPattern: bytes.reduce(0) { $0 << 8 | UInt64($1) }) : nil
+    /// Throws if the newest file that looks like a log file has an unknown name. No record would ever count as stored then, and each
+    /// new stream would send them all again.
+    static func checkNames(_ files: [MQListing.Entry]) throws(CallFailure) {
+        guard let file = files.last(where: { PartitionFileName.beginsWithTime($0.name) && $0.kind != .parquet }), file.kind == .unknown
+        else { return }
+        throw CallFailure(
+            "the file \(CallFailure.plain(file.path)) has an unknown name: upgrade Martlet, or move the file away if it has no records")
     }
 }
 

@@ -106,12 +106,19 @@ final class ImportCatalog {
         let checks = Collector<ImportDifference?>(count: topic.partitions.count + 1) { [self] found in
             var differences = historyDifferences(in: topic)
             for case let difference? in found { differences[difference] = "" }
+            // A gateway of the time of the other files has rejected message indexes.
+            if !topic.partitions.contains(where: \.hasFencedLogs) { differences[.protobufRows] = nil }
             done(settings(of: name, differences))
         }
         for (position, partition) in topic.partitions.enumerated() {
             partition.survey { checks.set(position, $0 ? nil : .unchecked) }
         }
         findRowDifference(in: topic.layout, of: name) { checks.set(topic.partitions.count, $0) }
+    }
+
+    /// Like ``describeSettings(of:done:)``, with the differences that an ``ImportEndCheck`` finds.
+    func checkEnds(of name: String, done: @escaping (DescribeConfigsResponse.DescribeConfigsResult) -> Void) {
+        ImportEndCheck(catalog: self, name: name).run { [self] in done(settings(of: name, $0)) }
     }
 
     private func findRowDifference(in layout: ImportLayout, of name: String, done: @escaping (ImportDifference?) -> Void) {
@@ -125,16 +132,17 @@ final class ImportCatalog {
         files.after(ImportPartition.waitMax) { open.take()?(.unchecked) }
         lookup { result in
             guard case .success(let schemas) = result else { return open.take()?(.unchecked) ?? () }
-            open.take()?(schemas.isEmpty ? .missingSchemas : schemas.isInexact ? .inexactRows : nil)
+            guard !schemas.isEmpty else { return open.take()?(.missingSchemas) ?? () }
+            open.take()?(schemas.isInexact ? .inexactRows : schemas.hasProtobufValues ? .protobufRows : nil)
         }
     }
 
     private func historyDifferences(in topic: Topic) -> [ImportDifference: String] {
-        func summary(_ items: [String]) -> String? {
-            items.isEmpty ? nil : items.prefix(3).joined(separator: ", ") + (items.count > 3 ? " and \(items.count - 3) more" : "")
-        }
+        let summary = ImportDifference.summary
         var differences: [ImportDifference: String] = [:]
         differences[.parquetFiles] = summary(topic.partitions.flatMap(\.unreadFiles))
+        differences[.unreadableFiles] = summary(topic.partitions.flatMap(\.unreadable).map(\.description))
+        differences[.table] = topic.layout.table
         differences[.generations] = format == .first ? summary(topic.earlier.map(\.path)) : nil
         func numbers(where test: (ImportPartition) -> Bool) -> String? {
             summary(topic.partitions.indices.filter { test(topic.partitions[$0]) }.map { "\($0)" })

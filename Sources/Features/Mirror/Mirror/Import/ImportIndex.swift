@@ -50,7 +50,9 @@ struct ImportIndex {
 
     mutating func append(_ span: Span) {
         var span = span
-        span.shift = max(spans.last?.shift ?? 0, end - span.offsets.lowerBound)
+        // Since 4.57, retention deletes a generation's first files, which must not change the offsets of the others.
+        let startsAtZero = spans.last?.part != span.part && PartitionFileName(span.file) == .fencedLog
+        span.shift = max(spans.last?.shift ?? 0, end - (startsAtZero ? 0 : span.offsets.lowerBound))
         if let last = spans.last {
             span.epoch = Int32(clamping: Int64(last.epoch) + (last.part == span.part ? span.shift - last.shift : 1))
         }
@@ -59,8 +61,13 @@ struct ImportIndex {
     }
 
     /// Whether all records of an earlier index have the same offsets here. That index may have skipped other chunks.
+    /// Retention may have deleted any chunk but the last.
     func keepsNumbering(of former: ImportIndex) -> Bool {
-        former.spans.allSatisfy { $0.isSkipped || span(from: $0.base) == $0 }
+        former.spans.allSatisfy { old in
+            guard !old.isSkipped else { return true }
+            guard let new = span(from: old.base) else { return false }
+            return new == old || new.base >= old.end && old != former.spans.last
+        }
     }
 
     /// The span that holds an offset, or else the next one.

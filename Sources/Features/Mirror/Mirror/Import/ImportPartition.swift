@@ -8,6 +8,13 @@ import NIOCore
 /// It usually lists only the newest files. But a file is named after its first timestamp, which a publisher may choose, so a new chunk can
 /// appear anywhere. The whole directory is therefore listed from time to time, and before any chunk that does not continue the offsets.
 final class ImportPartition {
+    /// An entry of a directory that may have records, and that cannot be read.
+    struct UnreadableFile: Equatable {
+        var part: Int
+        /// Its path and the reason.
+        var description: String
+    }
+
     private static let pollInterval = Duration.seconds(1)
     /// A partition that has had no new chunk for a minute is polled less often.
     private static let idlePollInterval = Duration.seconds(4)
@@ -22,6 +29,7 @@ final class ImportPartition {
     let earlier: [ImportDirectory]
     /// The paths of the Parquet files whose log files are gone.
     private(set) var unreadFiles: [String] = []
+    private(set) var unreadable: [UnreadableFile] = []
     private(set) var index = ImportIndex()
     /// Whether records have lost or changed their offsets. The next fetch clears it and fails, so that the mirror checks its history.
     var isRenumbered = false
@@ -38,6 +46,8 @@ final class ImportPartition {
     private var horizon = Int64.min
     /// Each waits for a listing that has not begun yet. Nil while none is running.
     private var waiting: [ImportDone<Void>]?
+    /// Whether the next listing must be a full one.
+    private var needsFullListing = false
     private var pollAt = Instant.origin
     private var fullListingAt = Instant.origin
     private var surveyAt = Instant.origin
@@ -64,6 +74,16 @@ final class ImportPartition {
     var isShifted: Bool { index.spans.last.map { $0.shift > 0 } ?? false }
     var hasEarlierRecords: Bool { index.spans.first.map { $0.part < earlier.count } ?? false }
 
+    var hasFencedLogs: Bool { index.spans.last.map { PartitionFileName($0.file) == .fencedLog } ?? false }
+    /// The offset after the current generation's files, as SeaweedMQ numbers the records.
+    var storedEnd: Int64 { index.spans.filter { $0.part == earlier.count }.map { $0.offsets.upperBound + 1 }.max() ?? 0 }
+
+    /// Whether the next record may be in an ``unreadable`` file. The import must then wait, because it cannot insert records later.
+    func mayLackRecords(at offset: Int64) -> Bool {
+        guard let first = unreadable.first, offset <= index.end else { return false }
+        return index.span(from: offset).map { $0.base > offset || $0.part > first.part } ?? true
+    }
+
     /// Lists all files unless that was done recently, also on a node that does not import the partition.
     /// - Parameter done: gets whether ``unreadFiles`` and the index are recent.
     func survey(done: @escaping (Bool) -> Void) {
@@ -84,6 +104,12 @@ final class ImportPartition {
         if waiting == nil { refresh(for: [finish]) } else { waiting?.append(finish) }
     }
 
+    /// Like ``refresh(done:)``, and lists all files.
+    func refreshFully(done: @escaping ImportDone<Void>) {
+        needsFullListing = true
+        refresh(done: done)
+    }
+
     /// - Parameter offset: below the index's end.
     func read(from offset: Int64, bytes: Int, done: @escaping ImportDone<ByteBuffer>) {
         guard let span = index.span(from: offset) else { return done(.success(ByteBuffer())) }
@@ -101,7 +127,8 @@ final class ImportPartition {
         findRepeats(in: span) { [self] result in
             let records: Set<ImportPiece.Identity>
             do throws(SourceFailure) { records = try result.get() } catch { return finish(.failure(error)) }
-            let conversion = ImportPiece.Conversion(epoch: span.epoch, rows: rows, repeats: records)
+            var conversion = ImportPiece.Conversion(epoch: span.epoch, rows: rows, repeats: records)
+            conversion.rows.hasIndexes = PartitionFileName(span.file) == .fencedLog
             reader.batches(of: span, from: offset, bytes: bytes, conversion, done: finish)
         }
     }
@@ -117,7 +144,7 @@ final class ImportPartition {
     private func refresh(for served: [ImportDone<Void>]) {
         waiting = []
         let end = index.end
-        list(isFull: files.now >= fullListingAt || !needed.isEmpty) { [self] result in
+        list(isFull: exchange(&needsFullListing, with: false) || files.now >= fullListingAt || !needed.isEmpty) { [self] result in
             if index.end != end { grownAt = files.now }
             switch result {
             case .success: pollAt = files.now + (files.now - grownAt < .seconds(60) ? Self.pollInterval : Self.idlePollInterval)
@@ -133,6 +160,7 @@ final class ImportPartition {
         var part: Int
         /// Without the skipped ones.
         var logs: [ImportFile]
+        var unreadable: [UnreadableFile]
         var stretches: [ImportRuns.Stretch] = []
         var unreadFiles: [String] = []
     }
@@ -156,7 +184,10 @@ final class ImportPartition {
             files.list(item.element, after: start) { [self] result in
                 done(
                     result.map { entries in
-                        guard isFull else { return Listing(part: item.offset, logs: entries.filter(Self.isLog)) }
+                        guard isFull else {
+                            let unreadable = Self.unreadableFiles(among: entries, in: item.element, part: item.offset)
+                            return Listing(part: item.offset, logs: entries.filter(Self.isLog), unreadable: unreadable)
+                        }
                         let offsets = wanted.filter { $0.part == item.offset }.map(\.offsets)
                         return plan(entries, in: item.element, part: item.offset, needing: offsets)
                     })
@@ -174,11 +205,12 @@ final class ImportPartition {
         let names = Set(logs.map(\.name))
         // Both kinds of file are named after their first record.
         let unread = entries.filter { file in
-            guard file.name.hasSuffix(".parquet") else { return false }
+            guard PartitionFileName(file.name) == .parquet else { return false }
             return !(file.sources.map(names.isSuperset(of:)) ?? logs.first.map { $0.name < file.name } ?? false)
         }
         return Listing(
-            part: part, logs: logs.filter { !skipped.contains($0.name) }, stretches: stretches,
+            part: part, logs: logs.filter { !skipped.contains($0.name) },
+            unreadable: Self.unreadableFiles(among: entries, in: path, part: part), stretches: stretches,
             unreadFiles: unread.map { "\(path)/\($0.name)" })
     }
 
@@ -204,6 +236,13 @@ final class ImportPartition {
 
     /// - Returns: false if a chunk must wait for a full listing.
     private func add(_ listings: [Listing], isFull: Bool) -> Bool {
+        let found = listings.flatMap(\.unreadable)
+        if isFull {
+            if let first = found.first, first != unreadable.first { files.warn("an import cannot read the file \(first.description)") }
+            unreadable = found
+        } else if unreadable.isEmpty, !found.isEmpty {
+            return false
+        }
         var spans: [ImportIndex.Span] = []
         for listing in listings {
             var own = listing.logs.flatMap(distinctSpans)
@@ -255,7 +294,20 @@ final class ImportPartition {
     }
 
     /// Compaction copies log files to Parquet files, and keeps them.
-    private static func isLog(_ file: ImportFile) -> Bool { file.name.first?.isNumber == true && !file.name.contains(".") }
+    private static func isLog(_ file: ImportFile) -> Bool { PartitionFileName(file.name).isLog && file.obstacle == nil }
+
+    private static func unreadableFiles(among entries: [ImportFile], in path: String, part: Int) -> [UnreadableFile] {
+        entries.compactMap { file -> UnreadableFile? in
+            let reason: String
+            switch (PartitionFileName(file.name), file.obstacle) {
+            case (.parquet, _), (.bookkeeping, _), (.log, nil), (.fencedLog, nil): return nil
+            case (.unknown, _): reason = "unknown name"
+            case (_, .encrypted?): reason = "encrypted by -encryptVolumeData"
+            case (_, .indirect?): reason = "not stored in plain chunks"
+            }
+            return UnreadableFile(part: part, description: "\(path)/\(file.name) (\(reason))")
+        }
+    }
 
     /// The mirror's status shows only an error code, so the reason goes to the log.
     private func warn(_ failure: SourceFailure) {

@@ -106,6 +106,7 @@ struct ImportRecords {
         data.highWatermark = partition.index.end
         data.lastStableOffset = partition.index.end
         if wanted.asked.fetchOffset > partition.index.end { data.errorCode = .offsetOutOfRange }
+        if partition.mayLackRecords(at: wanted.asked.fetchOffset) { data.errorCode = .unsupportedForMessageFormat }
         if exchange(&partition.isRenumbered, with: false) { data.errorCode = .fencedLeaderEpoch }
         return data
     }

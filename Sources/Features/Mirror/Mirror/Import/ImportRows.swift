@@ -12,6 +12,8 @@ struct ImportRows {
 
     /// Nil until it has been read.
     var layout: ImportLayout?
+    /// Whether Protobuf values get Confluent's message indexes.
+    var hasIndexes = false
     /// Nil if all rows become JSON.
     private let lookup: Lookup?
     private var schemas: GatewaySchemas?
@@ -40,7 +42,8 @@ struct ImportRows {
         }
     }
 
-    /// - Throws: a failure of kind `unsupported` if a row lacks its schema. It must not become JSON, because an imported record stays.
+    /// - Throws: a failure of kind `unsupported` if a row lacks its schema or has an unknown type. It must not be imported in another
+    ///   form, because an imported record stays.
     func convert(key: ByteBuffer?, value: ByteBuffer?) throws(SourceFailure) -> (key: ByteBuffer?, value: ByteBuffer?) {
         guard let layout, let value, !layout.columns.isEmpty || (schemas != nil || wasRepartitioned) && Self.isRow(value) else {
             return (key, value)
@@ -49,13 +52,20 @@ struct ImportRows {
         // The gateway does not set the record type again after a repartitioning.
         let needsSchema = layout.isTypedByGateway || layout.columns.isEmpty
         do throws(FormatError) {
-            if let restored = try schemas?.restore(key: key.map { [UInt8](buffer: $0) }, value: bytes, needsSchema: needsSchema) {
+            let keyBytes = key.map { [UInt8](buffer: $0) }
+            if let restored = try schemas?.restore(key: keyBytes, value: bytes, needsSchema: needsSchema, hasIndexes: hasIndexes) {
                 return (restored.key.map { ByteBuffer(bytes: $0) }, restored.value.map { ByteBuffer(bytes: $0) })
             }
         } catch {
             throw SourceFailure(.unsupported, "a row cannot be encoded: \(error)")
         }
-        let json = SeaweedRow.json(of: bytes[...], columns: layout.columns, bytesMax: ImportPiece.entryBytesMax)
-        return (key, json.map { ByteBuffer(string: $0) } ?? value)
+        guard let json = SeaweedRow.json(of: bytes[...], columns: layout.columns, bytesMax: ImportPiece.entryBytesMax) else {
+            guard SeaweedRow.hasColumn(bytes[...], among: layout.columns) else { return (key, value) }
+            throw SourceFailure(.unsupported, "a row has an unknown type, or is too large as JSON")
+        }
+        if lookup != nil, layout.isTypedByGateway, !Self.isRow(value) {
+            throw SourceFailure(.unsupported, "a row has an unknown type for a topic with schemas")
+        }
+        return (key, ByteBuffer(string: json))
     }
 }

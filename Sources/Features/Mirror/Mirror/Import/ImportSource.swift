@@ -136,11 +136,17 @@ package final class ImportConnection: ImportSession {
                 done(.success(response))
             }
         case .describeConfigs:
-            let names = try DescribeConfigsRequest.decode(body, version: version).resources.map(\.resourceName)
-            let results = Collector<DescribeConfigsResponse.DescribeConfigsResult>(count: names.count) { results in
+            let topics = try DescribeConfigsRequest.decode(body, version: version).resources
+            let results = Collector<DescribeConfigsResponse.DescribeConfigsResult>(count: topics.count) { results in
                 done(.success(DescribeConfigsResponse.with { $0.results = results }))
             }
-            for (position, name) in names.enumerated() { catalog.describeSettings(of: name) { results.set(position, $0) } }
+            for (position, topic) in topics.enumerated() {
+                if topic.configurationKeys == [ImportDifference.brokerAhead.setting] {
+                    catalog.checkEnds(of: topic.resourceName) { results.set(position, $0) }
+                } else {
+                    catalog.describeSettings(of: topic.resourceName) { results.set(position, $0) }
+                }
+            }
         case .fetch: records.fetch(try .decode(body, version: version)) { done(.success($0)) }
         case .listOffsets: records.listOffsets(try .decode(body, version: version)) { done(.success($0)) }
         case .offsetForLeaderEpoch: records.findEpochEnds(try .decode(body, version: version)) { done(.success($0)) }

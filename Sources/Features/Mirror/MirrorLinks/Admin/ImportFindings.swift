@@ -6,7 +6,7 @@ import PeerCalls
 /// Words what differs between an imported topic and SeaweedMQ's.
 struct ImportFindings {
     /// They block a planned promotion until the operator accepts them.
-    private static let acceptable = [FindingCode.historyUnread.text, FindingCode.importDiffers.text]
+    private static let acceptable = [FindingCode.historyUnread, .importDiffers, .brokerAhead, .brokerUnavailable].map(\.text)
 
     let link: String
     let topic: String
@@ -39,6 +39,24 @@ struct ImportFindings {
             return MirrorFinding(
                 .historyUnread, "topic \(topic) has records that are only in Parquet files, which an import cannot read: \(details)",
                 remedy: "This cluster lacks them, unless it imported their log files before those were deleted. Accept that with \(accept)")
+        case .unreadableFiles:
+            let remedy =
+                "If a file has no records, move it out of that directory with fs.mv in weed shell. Otherwise copy the topic with a Kafka "
+                + "client through SeaweedFS's gateway, or give up these records with \(commands.force)"
+            return MirrorFinding(.fileUnreadable, "topic \(topic) has files that an import cannot read: \(details)", remedy: remedy)
+        case .table:
+            return MirrorFinding(
+                .historyUnread,
+                "SeaweedMQ moves the records of topic \(topic) to the Iceberg table \(details), which an import cannot read",
+                remedy: "This cluster lacks those whose log files were deleted before it imported them. Accept that with \(accept)")
+        case .brokerAhead:
+            let remedy =
+                "Stop the publishers, wait for the broker's flush, and repeat the command. If a crash has lost the records, run \(accept)"
+            return MirrorFinding(.brokerAhead, "a broker has records of topic \(topic) that are in no log file: \(details)", remedy: remedy)
+        case .brokerSilent:
+            return MirrorFinding(
+                .brokerUnavailable, "the end offsets of topic \(topic) are unknown, so records may be missing: \(details)",
+                remedy: "Start the broker and repeat the command. If it was shut down after its last flush, run \(accept)")
         case .generations:
             return MirrorFinding(
                 .historyUnread, "a link created before feature level 16 leaves out the earlier generations of topic \(topic): \(details)",
@@ -57,6 +75,9 @@ struct ImportFindings {
         case .inexactRows:
             let text = "topic \(topic) uses JSON Schema or several key schemas, so its bytes may not be those that the producers sent"
             return MirrorFinding(.importDiffers, text, remedy: "Check its keys and values with `martlet consume`, and run \(accept)")
+        case .protobufRows:
+            let text = "the Protobuf values of topic \(topic) get the indexes of the first message that fits, whatever their producer sent"
+            return MirrorFinding(.importDiffers, text, remedy: "Check its values with `martlet consume`, and run \(accept)")
         case .jsonRows:
             let text = "the rows of topic \(topic) are imported as JSON, unless their subject has a schema at that time"
             let remedy =

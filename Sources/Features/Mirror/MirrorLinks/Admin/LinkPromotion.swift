@@ -18,11 +18,9 @@ struct LinkPromotion {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
         guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return resume() }
-        check(clients: options.ignoresClients ? .warning : .blocker) { topics, checked in
+        checkWithImportEnds(clients: options.ignoresClients ? .warning : .blocker) { topics, checked in
             let findings = checked.map { ImportFindings.inPromotion($0, acceptsDifferences: acceptsDifferences) }
-            // A producer that has just moved looks like one that remains.
-            let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
-            if !options.isDryRun, blockers == [FindingCode.producerOnSource.text], postpone(context.limits.groupQuiet) { return }
+            if !options.isDryRun, Self.mayClearSoon(findings), postpone(context.limits.groupQuiet) { return }
             let names = topics.filter(\.state.phase.followsSource).map(\.name)
             let action = "promote \(Phrase.count(names.count, "topic"))"
             guard admin.mayProceed(action, of: name, topics: names, findings, isDryRun: options.isDryRun) else { return }
@@ -31,6 +29,19 @@ struct LinkPromotion {
             } then: {
                 awaitEnd(of: topics, findings)
             }
+        }
+    }
+
+    /// A producer that has just moved looks like one that remains. Records that a SeaweedMQ broker has not flushed yet look like lost
+    /// ones, so they are awaited even if the loss is accepted.
+    private static func mayClearSoon(_ findings: [MirrorFinding]) -> Bool {
+        let obstacles: [String] = findings.filter { $0.severity == .blocker || $0.code == FindingCode.brokerAhead.text }.map(\.code)
+        return !obstacles.isEmpty && obstacles.allSatisfy([FindingCode.producerOnSource.text, FindingCode.brokerAhead.text].contains)
+    }
+
+    private func checkWithImportEnds(clients: MirrorFinding.Severity, done: @escaping ([LinkedTopic], [MirrorFinding]) -> Void) {
+        check(clients: clients) { topics, findings in
+            ImportEnds(context: context, target: target).check(after: findings) { done(topics, $0) }
         }
     }
 
@@ -119,6 +130,9 @@ struct LinkPromotion {
             var uncopied = target.session.access.findings.filter { $0.severity != .blocker }
             uncopied += target.session.topics.findings.filter {
                 $0.code == FindingCode.schemasNotCopied.text || ImportFindings.isAcceptable($0)
+            }
+            uncopied += target.session.topics.findings.filter { $0.code == FindingCode.fileUnreadable.text }.map {
+                MirrorFinding(.fileUnreadable, $0.text, as: .warning)
             }
             let missing = words.missingSchemas(in: context.image, .warning) + uncopied
             let uncounted = words.leaderless.map {
