@@ -117,22 +117,22 @@ def breaking_changes(baseline: API, current: API) -> Iterator[str]:
                 yield f"{scope}: new enum case, which breaks exhaustive switches: {text}"
 
 
-def check(modules: Modules, library: str, paths: list[pathlib.Path]) -> bool:
-    baselines = {path: parse_baseline(path) for path in paths}
-    names = {scope.partition(".")[0] for baseline in baselines.values() for scope in baseline} - {library}
+def check(modules: Modules, library: str, path: pathlib.Path) -> bool:
+    baseline = parse_baseline(path)
+    names = {scope.partition(".")[0] for scope in baseline} - {library}
     # The library goes first and alone: it fills the module cache for the others.
     declarations = modules.read(library)
     with ThreadPoolExecutor(2) as threads:
         re_exports = threads.submit(modules.re_exports, library)
         current = by_scope(itertools.chain(declarations, *threads.map(modules.read, sorted(names)), re_exports.result()))
-    problems = [f"{path.name}: {change}" for path, baseline in baselines.items() for change in breaking_changes(baseline, current)]
+    problems = [f"{path.name}: {change}" for change in breaking_changes(baseline, current)]
     for problem in problems:
         print(problem)
-    count, files = sum(len(texts) for baseline in baselines.values() for texts in baseline.values()), ", ".join(path.name for path in paths)
+    count = sum(len(texts) for texts in baseline.values())
     if problems:
-        print(f"FAILED: {library} has {len(problems)} breaking changes against {files}")
+        print(f"FAILED: {library} has {len(problems)} breaking changes against {path.name}")
     else:
-        print(f"passed: {library} keeps all {count} declarations and conformances of {files}")
+        print(f"passed: {library} keeps all {count} declarations and conformances of {path.name}")
     return not problems
 
 
@@ -141,7 +141,7 @@ def main() -> int:
     parser.add_argument("--library", required=True, help="the module that users import")
     parser.add_argument("--modules", required=True, type=pathlib.Path, help="the directory of the package's compiled modules")
     action = parser.add_mutually_exclusive_group(required=True)
-    action.add_argument("--baseline", nargs="+", type=pathlib.Path, help="compare with these files")
+    action.add_argument("--baseline", type=pathlib.Path, help="compare with this file")
     action.add_argument("--record", type=pathlib.Path, help="write this file")
     parser.add_argument("--conformers", nargs=2, action="append", default=[], metavar=("MODULE", "PROTOCOL"), help="also record these types")
     parser.add_argument("flags", nargs="*", help="after --: the compiler arguments that importing the modules needs")
