@@ -1,4 +1,4 @@
 /// The release that this source code builds.
 package enum Release {
-    package static let version = "0.8.0-dev"
+    package static let version = "0.9.0-dev"
 }
