@@ -112,16 +112,20 @@ def write_tree(tree: Path, files: dict[str, str]) -> None:
     ("files", "complaint"),
     [
         ({"PAGE/start/long.md": "word " * 2001}, "long.md: 2001 words"),
-        ({f"PAGE/start/{number}.md": "word " * 2000 for number in range(20)}, "the guides: 40000 words"),
         ({"PAGE/reference/long.md": "word " * 30_000, "PAGE/internals/long.md": "word " * 2001}, "internals/long.md: 2001 words"),
-        ({"PAGE/reference/long.md": "word " * 110_000, "PAGE/start/short.md": "word"}, "the manual: 110001 words"),
-        ({"CHANGELOG.md": "## 2.0\n" + "word " * 899 + "\n## 1.0\n" + "word " * 900}, "CHANGELOG.md, 1.0: 901 words"),
+        ({"README.md": "word " * 1001}, "README.md: 1001 words"),
     ],
 )
 def test_a_text_above_its_word_budget_is_named(tmp_path: Path, files: dict[str, str], complaint: str) -> None:
-    write_tree(tmp_path, {"README.md": "", "CHANGELOG.md": "", **files})
+    write_tree(tmp_path, {"README.md": "", **files})
     [line] = run(ROOT / "scripts/checks/words", tmp_path, status=1).splitlines()
     assert complaint in line
+
+
+def test_the_whole_manual_and_the_changelog_have_no_word_budget(tmp_path: Path) -> None:
+    guides = {f"PAGE/start/{number}.md": "word " * 2000 for number in range(60)}
+    write_tree(tmp_path, {"README.md": "", "CHANGELOG.md": "## 1.0\n" + "word " * 5000, **guides})
+    assert not run(ROOT / "scripts/checks/words", tmp_path)
 
 
 PROBLEM_TABLE = "Sources/Base/Environment/ProblemTable.swift"
