@@ -96,13 +96,14 @@ import Testing
     }
 
     /// Each row has a node of this release and a peer, with their stored levels. Level 0 is that of a node which is still starting.
-    @Test(arguments: [
-        (own: 9, peer: 9, range: 19...20, connects: true), (own: 9, peer: 19, range: 19...20, connects: true),
-        (own: 1, peer: 19, range: 1...19, connects: true), (own: 19, peer: 1, range: 1...19, connects: true),
-        (own: 0, peer: 19, range: 1...19, connects: true), (own: 18, peer: 18, range: 1...19, connects: false),
-        (own: 18, peer: 18, range: 1...18, connects: false), (own: 0, peer: 0, range: 1...18, connects: false),
-        (own: 19, peer: 18, range: 1...18, connects: false), (own: 20, peer: 19, range: 1...19, connects: false),
-    ] as [(own: Int16, peer: Int16, range: ClosedRange<Int16>, connects: Bool)])
+    @Test(
+        arguments: [
+            (own: 9, peer: 9, range: 19...20, connects: true), (own: 9, peer: 19, range: 19...20, connects: true),
+            (own: 1, peer: 19, range: 1...19, connects: true), (own: 19, peer: 1, range: 1...19, connects: true),
+            (own: 0, peer: 19, range: 1...19, connects: true), (own: 18, peer: 18, range: 1...19, connects: false),
+            (own: 18, peer: 18, range: 1...18, connects: false), (own: 0, peer: 0, range: 1...18, connects: false),
+            (own: 19, peer: 18, range: 1...18, connects: false), (own: 20, peer: 19, range: 1...19, connects: false),
+        ] as [(own: Int16, peer: Int16, range: ClosedRange<Int16>, connects: Bool)])
     func onlyTheLastReleaseConnectsToThisOne(own: Int16, peer: Int16, range: ClosedRange<Int16>, connects: Bool) {
         let ours = PeerFeatures(level: FeatureLevel(own), known: FeatureLevel(19)...FeatureLevel(20))
         let theirs = PeerFeatures(level: FeatureLevel(peer), known: FeatureLevel(range.lowerBound)...FeatureLevel(range.upperBound))

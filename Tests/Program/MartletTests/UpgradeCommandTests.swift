@@ -121,13 +121,18 @@ struct UpgradeCommandTests {
     }
 
     /// Each row has the releases of nodes 1 to 3 before and after the run, and the nodes that it has restarted.
-    @Test(arguments: [
-        (before: "8 8 8", after: "9 9 9", restarted: [1, 2, 3], behind: ""), (before: "9 9 9", after: "9 9 9", restarted: [1, 2, 3], behind: ""),
-        (before: "9 9 9", after: "8 8 8", restarted: [1, 2, 3], behind: ""), (before: "8 8 8", after: "9 8 8", restarted: [1], behind: ""),
-        (before: "9 9 9", after: "8 9 9", restarted: [1], behind: ""), (before: "8 8 8", after: "9 9 8", restarted: [1, 2, 3], behind: "3"),
-        (before: "9 9 8", after: "9 9 8", restarted: [3], behind: "3"), (before: "9 9 9", after: "8 9 8", restarted: [1, 2, 3], behind: "2"),
-        (before: "10 9 10", after: "10 9 10", restarted: [1, 2, 3], behind: "2"),
-    ] as [(before: String, after: String, restarted: [Int32], behind: String)])
+    @Test(
+        arguments: [
+            (before: "8 8 8", after: "9 9 9", restarted: [1, 2, 3], behind: ""),
+            (before: "9 9 9", after: "9 9 9", restarted: [1, 2, 3], behind: ""),
+            (before: "9 9 9", after: "8 8 8", restarted: [1, 2, 3], behind: ""),
+            (before: "8 8 8", after: "9 8 8", restarted: [1], behind: ""),
+            (before: "9 9 9", after: "8 9 9", restarted: [1], behind: ""),
+            (before: "8 8 8", after: "9 9 8", restarted: [1, 2, 3], behind: "3"),
+            (before: "9 9 8", after: "9 9 8", restarted: [3], behind: "3"),
+            (before: "9 9 9", after: "8 9 8", restarted: [1, 2, 3], behind: "2"),
+            (before: "10 9 10", after: "10 9 10", restarted: [1, 2, 3], behind: "2"),
+        ] as [(before: String, after: String, restarted: [Int32], behind: String)])
     func anUpgradeFailsIfARestartedNodeIsLeftBehind(before: String, after: String, restarted: [Int32], behind: String) {
         func releases(_ text: String) -> [Int32: String] {
             Dictionary(uniqueKeysWithValues: zip(1..., text.split(separator: " ").map { "0.\($0).0" }))

@@ -196,8 +196,10 @@ struct ConfigTests {
     @Test func aNewPublicationOutsideTheGatewaysNamespaceGetsTheEnvelopeAndAnExistingOneKeepsItsFormat() {
         var image = Self.imageWithTopic(["seaweedmq.topic": "shop/a"])
         var format: String? { image.topics["a"]?.configs["seaweedmq.format"] }
-        #expect(format == nil, "older nodes would publish raw values")
-        image.replay(.raiseFeatureLevel(.publishingPositions))
+        #expect(format == "envelope")
+        // As release 0.8.0 has stored it.
+        let id = image.topics["a"]?.id ?? .zero
+        image.replay(.setTopicConfigs(topic: id, [ConfigUpdate(name: "seaweedmq.format", value: nil)]))
         #expect(alter(&image, set("segment.ms", "7")) == nil && format == nil)
         #expect(alter(&image, replacesAll: true, set("seaweedmq.topic", "shop/a")) == nil && format == nil)
         #expect(alter(&image, set("seaweedmq.topic", "")) == nil)

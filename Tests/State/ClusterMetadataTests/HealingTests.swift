@@ -56,7 +56,9 @@ struct HealingTests {
             image.replay(.registerNode(NodeRecord(id: NodeID(1), directory: 1, rack: nil, endpoints: [], features: FeatureLevel.known)))
             let partition = PartitionRecord(group: .firstPartition, replicas: [NodeID(1)])
             image.replay(.createTopic(TopicRecord(name: "t", id: KafkaUUID(high: 1, low: 1), partitions: [partition], configs: [:])))
-            for command in image.featureLevelRaise(toAtLeast: FeatureLevel.known.lowerBound, at: nil, isFirstStart: isFirstStart) { image.replay(command) }
+            for command in image.featureLevelRaise(toAtLeast: FeatureLevel.known.lowerBound, at: nil, isFirstStart: isFirstStart) {
+                image.replay(command)
+            }
             return BalanceMode(BrokerSettings(staticConfigs: settings), in: image)
         }
         #expect(mode(from: .first, isFirstStart: true) == .heal)

@@ -30,7 +30,8 @@ struct OwnerCheck {
         // Release 0.3.0 wrote no heartbeat.
         guard heartbeat != nil else { throw refusal("has written to it recently and may be running") }
         if watch.hasOwnerStopped { return nil }
-        context.report("checking for \(watch.silence.components.seconds) s that the archive's owner, cluster \(owner.clusterID), has stopped")
+        context.report(
+            "checking for \(watch.silence.components.seconds) s that the archive's owner, cluster \(owner.clusterID), has stopped")
     }
 
     /// Reads the heartbeat again.

@@ -35,6 +35,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171
     ArchiveFlushCall.self,  // 180
+    SoleOwnerCall.self,  // 181
     RegistryFetchCall.self,  // 190
     RegistryWriteCall.self,  // 191
     RegistryChangeReport.self,  // 192
@@ -43,7 +44,6 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     SalvagedEntriesCall.self,  // 202
     ShareStateCall.self,  // 210
     DeadLettersCall.self,  // 211
-    ShareStartsCall.self,  // 212
     ShareStatesCall.self,  // 213
     DeadLetterSearchCall.self,  // 214
     PauseMemberCall.self,  // 215

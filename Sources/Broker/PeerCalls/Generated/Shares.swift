@@ -223,30 +223,6 @@ extension RedriveOutcome: PeerValue {
     }
 }
 
-/// Requests the start offsets of all share groups in partitions, for a recovery point. The response is nil unless the node leads them all.
-package struct ShareStartsCall: PeerCall {
-    package static let kind: UInt8 = 212
-    package typealias Response = [ShareStart]?
-    package typealias ResponseEncoding = OwnEncoding<Response>
-    package static let responseRepeatsKind = true
-    package static let failsWithNode = true
-
-    package var partitions: [RaftGroupID]
-
-    package init(partitions: [RaftGroupID]) {
-        self.partitions = partitions
-    }
-
-    package init(from reader: inout EntryReader) throws(EntryCodingError) {
-        let partitions = try [RaftGroupID](from: &reader)
-        self.init(partitions: partitions)
-    }
-
-    package func write(to writer: inout EntryWriter) {
-        self.partitions.write(to: &writer)
-    }
-}
-
 /// A share group's start offset in a partition.
 package struct ShareStart: PeerValue, Equatable {
     package var group: String
@@ -273,7 +249,7 @@ package struct ShareStart: PeerValue, Equatable {
     }
 }
 
-/// Like `ShareStartsCall`, with the rest of the delivery state. Since `FeatureLevel.archivedDeliveries`.
+/// Requests the delivery state of all share groups in partitions, for a recovery point. The response is nil unless the node leads them all.
 package struct ShareStatesCall: PeerCall {
     package static let kind: UInt8 = 213
     package typealias Response = [ShareSnapshot]?

@@ -307,3 +307,21 @@ package struct ArchiveFlushCall: PeerCall {
         self.id.write(to: &writer)
     }
 }
+
+/// Requests whether a node knows that no copy of its cluster was writing to the archive when the cluster started. Only for nodes that
+/// support `FeatureLevel.soleOwnerCalls`.
+package struct SoleOwnerCall: PeerCall {
+    package static let kind: UInt8 = 181
+    package typealias Response = Bool
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = true
+
+    package init() {}
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        self.init()
+    }
+
+    package func write(to writer: inout EntryWriter) {}
+}

@@ -49,11 +49,11 @@ enum PublishingSettings {
     /// Gives a new publication the envelope, which keeps headers and null values. The format is stored as a setting, because a topic
     /// without one is published as `raw` by all releases.
     /// - Parameter old: empty for a new topic.
-    static func assignFormat(in new: inout [String: String], from old: [String: String], at level: FeatureLevel) {
+    static func assignFormat(in new: inout [String: String], from old: [String: String]) {
         let topic = TopicConfigs.seaweedmqTopic
         let format = TopicConfigs.seaweedmqFormat
         let raw = PublishingFormat.raw.rawValue
-        guard level >= FeatureLevel.publishingPositions, new[format.name] == nil else { return }
+        guard new[format.name] == nil else { return }
         if defaultsToEnvelope(new) {
             let keepsRawValues = topic.value(in: new) == topic.value(in: old) && format.value(in: old) == raw
             if !keepsRawValues { new[format.name] = PublishingFormat.envelope.rawValue }

@@ -117,7 +117,7 @@ extension MetadataImage {
             try Self.checkSize(ofConfig: change.name, value, limits)
             configs[change.name] = try Self.valid { () throws(ConfigProblem) in try TopicConfigs.normalized(change.name, value) }
         }
-        PublishingSettings.assignFormat(in: &configs, from: [:], at: featureLevel)
+        PublishingSettings.assignFormat(in: &configs, from: [:])
         let problem =
             TopicConfigs.problem(together: configs, in: self) ?? TopicConfigs.sharedObjectsProblem(configs, among: topics)
             ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive) { defaults.configs[$0] }
