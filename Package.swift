@@ -101,7 +101,6 @@ layers["Base/C"] = [
 layers["Base"] = [
     module("Environment", [bytes]),
     module("DisplayText", ["Environment"]),
-    module("TextCoding", ["Environment"]),
     module("RegularExpressions", ["CPCRE2"]),
     module("PrometheusText", ["Environment"]),
     module("TestTraits", path: "Tests/Base/TestTraits", flags: settingsUnoptimised),
@@ -111,7 +110,6 @@ layers["Base"] = [
             .unsafeFlags(["-Xlinker", "--wrap=swift_\($0)"])
         }),
     tests("EnvironmentTests", ["Environment"]),
-    tests("TextCodingTests", ["TextCoding"]),
 ]
 
 layers["Protocol"] = [
@@ -119,10 +117,12 @@ layers["Protocol"] = [
     module("KafkaMessages", ["KafkaProtocol"]),
     module("AdminProtocol", ["KafkaMessages"]),
     module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd"]),
+    module("TextCoding", ["Environment"]),
     module("RecordFormats", ["RegularExpressions", "TextCoding", protobuf], exclude: readme),
     tests("RecordFormatsTests", ["RecordFormats"], exclude: ["oracle-cases.jsonl"]),
     tests("KafkaProtocolTests", ["Environment", "KafkaMessages", "schema-compiler"], exclude: ["Vectors"]),
     tests("KafkaRecordsTests", ["KafkaRecords"]),
+    tests("TextCodingTests", ["TextCoding"]),
 ]
 
 layers["Security"] = [

@@ -80,8 +80,8 @@ final class Ticker {
         let stretch = Self.stretch(for: electing + counts[Queue.led.rawValue], ticksMax)
         let ticked =
             take(from: .control, stretch: 1, atMost: .max)
-            + take(from: .electing, stretch: Self.stretch(for: electing, ticksMax), atMost: limit)
-            + take(from: .led, stretch: stretch, atMost: limit)
+            + take(from: .electing, stretch: Self.stretch(for: electing, ticksMax), atMost: ticksMax)
+            + take(from: .led, stretch: stretch, atMost: ticksMax)
         let living = Set(core.nodes.living)
         slackMax = Int(Self.slack(for: living, on: core))
         core.nodes.noteTimer(due: due, at: now)

@@ -168,7 +168,7 @@ def test_an_archive_in_a_versioned_bucket_of_seaweedfs_is_restored(seaweed: Real
     restoring.commit(lost, "readers", "orders", 2)
     restoring.flush(lost)
     lost.kill()
-    names = [entry["Key"] for entry in bucket.list_objects_v2(Bucket="kept", Prefix="test/recovery/")["Contents"]]
+    names = [entry["Key"] for entry in bucket.list_objects_v2(Bucket="kept", Prefix="test/manifest/recovery/")["Contents"]]
     assert any(f"{name}-pending" in names for name in names), "the archive has two names that SeaweedFS stores in the opposite order"
     if protection == "versions":
         # A file that no index names is found only by the listing, here on its second page.
