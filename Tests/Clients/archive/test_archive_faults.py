@@ -178,7 +178,7 @@ def test_a_restore_gives_nothing_up_unasked(store: FaultyStore, start: Start) ->
     assert "--accept-loss" in archive(store, *restore, status=1)
     # A client came too early.
     node.martlet("topics", "create", "t")
-    assert "a different topic with that name" in archive(store, *restore, "--skip-gaps", status=1)
+    assert "a different topic with that name" in archive(store, *restore, "--accept-loss", status=1)
     Confluent(node.address).delete_topic("t")
     assert "1 record restored" in archive(store, *restore, "--accept-loss")
     assert [r.value for r in Java(node.address).consume("t", 0, 2, 1)] == values[2:]

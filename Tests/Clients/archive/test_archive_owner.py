@@ -167,7 +167,7 @@ def test_a_mistaken_restore_can_be_repeated(store: FaultyStore, new_node: Callab
     bucket.delete_object(Bucket="records", Key=hidden)
     new = archiving_node(new_node, endpoint, SLOW)
     assert "must be below" in restore(new, endpoint, "--owner-epoch", "1", status=1)
-    restore(new, endpoint, "--skip-gaps")
+    restore(new, endpoint, "--accept-loss")
     assert records_in(new, "t") == 1
 
     Confluent(new.address).delete_topic("t")

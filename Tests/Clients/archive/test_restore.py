@@ -278,7 +278,7 @@ def test_a_missing_object_fails_every_check(lost: Node, new_node: NewNode, store
     lost.kill()
     node = archiving_node(new_node, store.endpoint, CONFIG)
     assert missing in restore(node, status=1) and "t" not in Confluent(node.address).topics()
-    restore(node, "--skip-gaps")
+    restore(node, "--accept-loss")
     assert values(node, "t") == left
 
 

@@ -81,10 +81,10 @@ def test_a_lost_or_outdated_point_and_a_lost_offset_file_need_the_operators_cons
     # The files are found without a listing.
     files = take(store, "groups/")
     assert "groups/readers.json is missing" in restore(node, "--latest", status=1)
-    assert "committed offsets of 0 groups" in restore(node, "--allow-incomplete", "--dry-run")
+    assert "committed offsets of 0 groups" in restore(node, "--accept-loss", "--dry-run")
     put(store, files)
     store.unlisted = "/groups/"
-    assert f"accepted loss: {POINT}" in restore(node, "--allow-incomplete")
+    assert f"accepted loss: {POINT}" in restore(node, "--accept-loss")
     assert offsets(node) == {"x": 2, "y": 1} and values(node, "x") == [b"a", b"b", b"c"]
     inspect(node, "verify")
 

@@ -21,9 +21,22 @@ struct SettingsDocumentTests {
 
     @Test func theDocumentHasEverySetting() throws {
         let tables = SettingTable.sections().map { section in
-            "\n## \(section.title)\n\n\(Self.table(section))\n"
+            "\n## \(section.title)\n\n\(Self.table(section.settings.filter { !$0.isTuning }))\n"
         }
         try Self.hold("docs/reference/configuration.md", after: "SettingsDocumentTests", tables.joined())
+        let tuning = SettingTable.sections().flatMap(\.settings).filter(\.isTuning)
+        try Self.hold("docs/reference/tuning.md", after: "SettingsDocumentTests", "\n\(Self.table(tuning))\n")
+    }
+
+    /// A later release may change these settings, so no page for users may depend on one.
+    @Test func onlyTheAppendixNamesInternalTuning() throws {
+        let tuning = SettingTable.sections().flatMap(\.settings).filter(\.isTuning).map(\.name)
+        let docs = Self.root.appendingPathComponent("docs")
+        let pages = try FileManager.default.subpathsOfDirectory(atPath: docs.path).filter { $0.hasSuffix(".md") }
+        for page in pages where !page.hasPrefix("internals/") && page != "reference/tuning.md" {
+            let words = Set(try String(contentsOf: docs.appendingPathComponent(page), encoding: .utf8).split(separator: "`").map(String.init))
+            #expect(tuning.filter(words.contains) == [], "\(page)")
+        }
     }
 
     @Test func theDocumentHasEveryTopicAndGroupSetting() throws {
@@ -41,16 +54,16 @@ struct SettingsDocumentTests {
         try Self.hold("docs/reference/topic-settings.md", after: "SettingsDocumentTests", tables.joined())
     }
 
-    private static func table(_ section: SettingTable.Section) -> String {
-        let ownNames = section.settings.contains { !$0.environment.hasPrefix("MARTLET_SET_") }
-        let rows = section.settings.map { setting in
+    private static func table(_ settings: [SettingEntry]) -> String {
+        let ownNames = settings.contains { !$0.environment.hasPrefix("MARTLET_SET_") }
+        let rows = settings.map { setting in
             let kafka = setting.alsoCalled.map { "`\($0)`" }.joined(separator: ", ")
             let standard = setting.standard.map { $0.contains(" ") ? $0 : "`\($0)`" } ?? ""
             let fixed = [
                 kafka.isEmpty ? "`\(setting.name)`" : "`\(setting.name)` (Kafka: \(kafka))", setting.type, standard, setting.allowed ?? "",
             ]
             let last = ownNames ? "`\(setting.environment)` `\(setting.flag)`" : live(setting.changes)
-            return fixed + [last, setting.isTuning ? "\(setting.meaning) Only for tuning." : setting.meaning]
+            return fixed + [last, setting.meaning]
         }
         let heads = ["setting", "type", "default", "allowed", ownNames ? "environment, flag" : "live", ""]
         return markdown(heads, rows)

@@ -21,7 +21,7 @@ package struct RestoreRequest: Sendable {
     package var isLatest = false
     /// Take the archive even if its owner is running.
     package var takesOver = false
-    package var accepted: Set<Loss> = []
+    package var acceptsLoss = false
 
     package init() {}
 }
@@ -56,7 +56,7 @@ struct RestorePlan {
         var options = TopicRestore.Options(target: target.clusterID)
         options.isLatest = request.isLatest
         options.isReadOnly = request.isReadOnly
-        options.skipsGaps = request.accepted.contains(.gaps)
+        options.skipsGaps = request.acceptsLoss
         var topics: [PlannedTopic] = []
         var schemaLosses: [String] = []
         let ids = Set(target.topics.values)
@@ -134,7 +134,7 @@ struct RestorePlan {
             let found = losses(kind, nodeCount: nodeCount)
             // A rehearsal may well have fewer nodes, and a copy of single topics may be in a cluster with schemas of its own.
             let isExpected = request.isReadOnly && (kind == .replicas || kind == .schemas && !request.topics.isEmpty)
-            if request.accepted.contains(kind) || isExpected {
+            if request.acceptsLoss || isExpected {
                 if kind != .gaps { acceptedLosses += found }
             } else if !found.isEmpty {
                 refused += found.map { "  \($0)" } + ["    \(Self.advice(on: kind))"]

@@ -1,4 +1,4 @@
-package import Environment
+import Environment
 package import KafkaProtocol
 
 /// One API: its versions, its forwarding, and how its handler is created from the parts of a core.

@@ -4,7 +4,7 @@ package import Environment
 package struct LinkLimits: FeatureLimits {
     /// How often a link looks for new topics, partitions and settings on its source. Setting: tuning.
     package var topicInterval: Duration = .seconds(5)
-    /// How often a link copies the offsets of groups. Setting: tuning.
+    /// How often a link copies the offsets of groups. Setting: operational.
     package var offsetInterval: Duration = .seconds(3)
     /// How long a group that commits without members must have committed nothing before it counts as stopped. Setting: operational.
     package var groupQuiet: Duration = .seconds(12)

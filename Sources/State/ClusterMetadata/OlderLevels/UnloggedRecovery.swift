@@ -1,4 +1,4 @@
-package import Environment
+import Environment
 package import Raft
 
 /// An unclean election of the metadata by a node that had not reached `FeatureLevel.recoveryNotices`. Its only trace is the term, which

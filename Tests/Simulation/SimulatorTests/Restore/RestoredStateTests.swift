@@ -143,7 +143,7 @@ import TieredStorage
         let refusal = #expect(throws: ArchiveProblem.self) { try restore(into: new) { $0.topics = [topic] } }
         #expect(refusal?.description.contains("the cluster has another schema registry") == true)
         #expect(new.topicsByName[topic] == nil)
-        try restore(into: new) { ($0.topics, $0.accepted) = ([topic], [.schemas]) }
+        try restore(into: new) { ($0.topics, $0.acceptsLoss) = ([topic], true) }
         #expect(new.topicsByName[topic] != nil)
     }
 

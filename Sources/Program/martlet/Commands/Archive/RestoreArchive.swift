@@ -41,13 +41,6 @@ struct RestoreArchive: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Use the archive as this earlier owner left it.", valueName: "epoch", visibility: .hidden))
     var ownerEpoch: UInt32?
 
-    // Released before --accept-loss, which includes them.
-    @Flag(help: ArgumentHelp("Accept only the loss of a partition's records before its last gap.", visibility: .hidden)) var skipGaps =
-        false
-    @Flag(help: ArgumentHelp("Accept only a recovery point that drops more than a day.", visibility: .hidden)) var allowOldPoint = false
-    @Flag(help: ArgumentHelp("Accept only the loss of a recovery point, offsets or a manifest.", visibility: .hidden)) var allowIncomplete =
-        false
-
     func validate() throws {
         if newName != nil, topics.count != 1 { throw ValidationError("--as needs exactly one topic") }
     }
@@ -62,8 +55,7 @@ struct RestoreArchive: AsyncParsableCommand {
         request.isReadOnly = readOnly
         request.isLatest = latest
         request.takesOver = takeOver
-        let single: [RestoreRequest.Loss: Bool] = [.gaps: skipGaps, .oldPoint: allowOldPoint, .incomplete: allowIncomplete]
-        request.accepted = Set(RestoreRequest.Loss.allCases.filter { acceptLoss || single[$0] == true })
+        request.acceptsLoss = acceptLoss
         return request
     }
 
