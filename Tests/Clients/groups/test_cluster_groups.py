@@ -3,6 +3,7 @@
 import contextlib
 import re
 import time
+from collections.abc import Callable
 
 import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
@@ -188,12 +189,12 @@ def has_sent_leave(member: MemberProcess) -> bool:
     return "up" in states
 
 
-def test_a_member_that_leaves_as_the_coordinator_changes_is_removed_at_once(new_cluster):
-    """Their partitions would lie still until their sessions end."""
-    cluster = new_cluster()
+def check_removal_as_the_coordinator_changes(cluster: Cluster, libraries: list[str]) -> list[str]:
+    """Returns the libraries that could not be checked, because their member sent no LeaveGroup."""
     victim, groups = cluster.nodes[0], []
+    unchecked: list[str] = []
     try:
-        for library in LIBRARIES:
+        for library in libraries:
             logging = {"settings": {"debug": "cgrp", "log_level": 7}} if library == "confluent" else {}
             group = Group(cluster, library, session_ms=45000, **logging)
             while cluster.coordinator(group.name) is not victim:
@@ -216,6 +217,7 @@ def test_a_member_that_leaves_as_the_coordinator_changes_is_removed_at_once(new_
         for group in groups:
             group.members[0].finish()
             if group.library == "confluent" and not has_sent_leave(group.members[0]):
+                unchecked.append(group.library)
                 continue
             begun = time.monotonic()
             group.working(1)
@@ -224,3 +226,18 @@ def test_a_member_that_leaves_as_the_coordinator_changes_is_removed_at_once(new_
         for group in groups:
             for member in group.members:
                 member.end()
+    return unchecked
+
+
+def test_a_member_that_leaves_as_the_coordinator_changes_is_removed_at_once(new_cluster: Callable[..., Cluster]) -> None:
+    """Its partitions would otherwise be idle until its session ends."""
+    unchecked = list(LIBRARIES)
+    for _ in range(8):
+        # A new cluster, because a node that fails repeatedly gets its leaderships back later each time.
+        cluster = new_cluster()
+        unchecked = check_removal_as_the_coordinator_changes(cluster, unchecked)
+        cluster.end()
+        if not unchecked:
+            return
+        print(f"no LeaveGroup from {unchecked}")
+    pytest.fail(f"{unchecked} never sent a LeaveGroup as the coordinator changed")
