@@ -1,6 +1,6 @@
-"""Records what a release's own program reads from that release's data sets, where the listings beside them are silent. Run it by hand for a new release.
+"""Records what the last release's program reads from its own data sets, where the listings beside them are silent. Run it by hand for a new release.
 
-usage: record_contents.py RELEASE      writes released/RELEASE/contents.json; RELEASE is a name in harness/released.py
+usage: record_contents.py      writes released/RELEASE/contents.json
 
 The file has topic ids and read_uncommitted results for each data set, and the topics as a restore from the archive returns them.
 """
@@ -9,7 +9,6 @@ import contextlib
 import json
 import os
 import pathlib
-import sys
 import tempfile
 from typing import Any
 
@@ -17,7 +16,7 @@ from harness.cluster import Cluster
 from harness.contents import contents, differences
 from harness.faulty_store import FaultyStore
 from harness.node import Node
-from harness.released import RELEASES, Release, drop_restore_ids, restore_archive
+from harness.released import LAST, Release, drop_restore_ids, restore_archive, unpack_last_program
 
 
 def beyond_listing(release: Release, data_set: str, address: str) -> dict[str, Any]:
@@ -52,18 +51,16 @@ def record(release: Release, directory: pathlib.Path) -> dict[str, Any]:
         recorded["one-node"] = beyond_listing(release, "one-node", node.address)
         release.start_cluster(cluster)
         recorded["three-nodes"] = beyond_listing(release, "three-nodes", cluster.address)
-    if (release.folder / "archived.json").exists():
-        recorded["archived"] = record_archive(release, directory / "archived", with_data=True)
-        recorded["restored"] = record_archive(release, directory / "restored", with_data=False)
+    recorded["archived"] = record_archive(release, directory / "archived", with_data=True)
+    recorded["restored"] = record_archive(release, directory / "restored", with_data=False)
     return recorded
 
 
 def main() -> None:
-    release = {release.name: release for release in RELEASES}[sys.argv[1]]
     with tempfile.TemporaryDirectory() as directory:
-        os.environ["MARTLET_BIN"] = release.unpack_program(pathlib.Path(directory))
-        recorded = record(release, pathlib.Path(directory))
-    (release.folder / "contents.json").write_text(json.dumps(recorded, indent=1, sort_keys=True) + "\n")
+        os.environ["MARTLET_BIN"] = unpack_last_program(pathlib.Path(directory))
+        recorded = record(LAST, pathlib.Path(directory))
+    (LAST.folder / "contents.json").write_text(json.dumps(recorded, indent=1, sort_keys=True) + "\n")
 
 
 if __name__ == "__main__":

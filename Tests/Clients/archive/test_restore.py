@@ -296,21 +296,8 @@ def test_a_node_notices_missing_objects_that_nobody_reads(new_node: NewNode, sto
 
 
 def test_an_archive_of_0_2_0_is_restored_without_losing_old_records(new_node: NewNode, real_store: s3.RealStore, tmp_path: pathlib.Path) -> None:
-    config = {**CONFIG, "limits.archive.delay-max-ms": "200", "archive.endpoint": real_store.endpoint}
-    old = new_node(config, start=False)
-    old.program, old.environment = released.V0_2.unpack_program(tmp_path), s3.VARIABLES
-    old.start()
-    old.martlet("cluster", "configure", "log.retention.ms=-1")
-    for topic in ("ledger", "later"):
-        until("it is created", lambda: "created" in old.martlet("topics", "create", topic, "--config", "remote.storage.enable=true", status=None), pause=0.2)
-        write(old, topic, [b"a", b"b"], timestamp=int(time.time() - 300 * 86400) * 1000)
-    for topic in ("ledger", "later"):
-        commit(old, "readers", topic, 1)
-    until("offsets are archived", lambda: "later" in (s3.read_object(real_store.endpoint, "records", "test/groups/readers.json") or ""), pause=0.2)
-    until("records are archived", lambda: bool(objects(real_store.endpoint, "topics/")), pause=0.2)
-    until("everything is archived", lambda: archived_end(old, "ledger") == archived_end(old, "later") == 2, pause=0.2)
-    old.kill()
-
+    released.V0_2.unpack_data("old-records", tmp_path)
+    released.upload(tmp_path / "bucket", real_store.endpoint, "records")
     node = archiving_node(new_node, real_store.endpoint, CONFIG)
     said = restore(node, "ledger")
     assert "there is no recovery point for ledger" in said and "ledger gets retention.ms=-1" in said, said

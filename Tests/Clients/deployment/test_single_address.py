@@ -29,7 +29,6 @@ from harness.members import Group
 from harness.name_hiding import NameHidingProxy
 from harness.node import NODES, ROOT, Node, binary, free_ports
 from harness.records import Record, fresh
-from harness.released import V0_2
 from harness.secure import java_settings, kafka_python_settings, librdkafka, sarama_flags
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
@@ -320,41 +319,6 @@ def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paus
             assert group.committed() == ends, group.name
     for node in cluster.nodes:
         node.check_alive()
-
-
-def test_the_listener_serves_no_client_until_the_last_node_is_upgraded(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
-    cluster = new_cluster(config={"listener.security.protocol.map": "ONE:PLAINTEXT"}, start=False)
-    ports = free_ports(3)
-    for node, port in zip(cluster.nodes, ports, strict=True):
-        node.arguments += ["--listen", f"PLAINTEXT://{node.address},ONE://127.0.0.1:{port}"]
-    first, second, third = cluster.nodes
-    single_address = ["--set", "single.address.listeners=ONE"]
-    first.arguments += single_address
-    second.arguments += single_address
-    third.program = V0_2.unpack_program(tmp_path)
-    cluster.start()
-    topic = create_topic(cluster, "upgrade")
-    with Wire(first.host, ports[0]) as wire:
-        assert wire.api_versions()
-        wire.send(0, 7, wire.produce_body(topic, 0, batch([b"rejected"])))
-        assert wire.closed_within(DEADLINE)
-    assert first.says("the single-address listener ONE serves no client until all nodes run a release with feature level 10")
-    status = first.martlet("cluster", "status", status=None)
-    assert "node 1: its single-address listeners serve no client" in status and "when these nodes are upgraded: 3" in status, status
-
-    assert third.stop() == 0
-    third.program = None
-    third.arguments += single_address
-    cluster.start()
-    for offset, port in enumerate(ports):
-
-        def produce(port: int = port) -> list[tuple[int, int]]:
-            with contextlib.suppress(EOFError, ConnectionError), Wire(first.host, port) as wire:
-                return [wire.produce(topic, partition, batch([b"x"])) for partition in range(3)]
-            return []
-
-        assert until("the listener serves clients", produce) == [(0, offset)] * 3
-    assert "single-address listeners serve no client" not in first.martlet("cluster", "status", status=None)
 
 
 def test_doctor_names_this_mode_when_an_ordinary_listener_is_behind_one_address(new_cluster: Callable[..., Cluster]) -> None:

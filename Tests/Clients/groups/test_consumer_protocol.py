@@ -1,4 +1,4 @@
-"""The consumer group protocol (KIP-848) with the Java client and librdkafka: faults, security, transactions, migration and a rolling upgrade."""
+"""The consumer group protocol (KIP-848) with the Java client and librdkafka: faults, security, transactions and migration."""
 
 import pathlib
 import time
@@ -10,7 +10,6 @@ from confluent_kafka.admin import AdminClient
 
 from adapters.base import ClientError
 from adapters.java import Java
-from harness import released
 from harness.acls import ALICE, CONFIG, MALLORY, acls, add_users
 from harness.certificates import Certificates
 from harness.cluster import Cluster
@@ -279,39 +278,3 @@ def test_a_group_rolls_to_the_consumer_protocol_and_back_under_load(martlet: Nod
             # A group becomes classic again only when every member has reached the last target.
             until(f"the group's type is {kind}", lambda kind=kind: described(group)["type"] == kind)
         assert finish(group, load, members) == group.committed()
-
-
-def test_the_protocol_becomes_available_when_a_rolling_upgrade_ends(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
-    cluster = new_cluster(start=False)
-    old = released.V0_2.unpack_program(tmp_path)
-    for node in cluster.nodes:
-        node.program = old
-    cluster.start()
-
-    def upgrade(node: Node) -> None:
-        assert node.stop() == 0
-        node.program = None
-        node.start()
-        cluster.wait_healthy()
-
-    with Group(cluster, "java", partitions=4, commit="batch") as group:
-        members = group.working(1)
-        load = start_load(group)
-        for node in cluster.nodes[:2]:
-            upgrade(node)
-            wait_for_records(group, members)
-            # The admin client tries ConsumerGroupDescribe first, on a node that offers it.
-            assert described(group)["type"] == "Classic"
-        with Group(cluster, "java", partitions=1, protocol="consumer") as early:
-            while cluster.coordinator(early.name) is cluster.nodes[2]:
-                early.name = fresh("g")
-            assert "UnsupportedVersion" in join(early, "java").wait("error")["what"]
-
-        upgrade(cluster.nodes[2])
-        for node in cluster.nodes:
-            until("the node serves the protocol", lambda: "group.version" in Java(node.address).call("features"))
-        members += [join(group, library, protocol="consumer") for library in KIP_848_LIBRARIES]
-        group.wait_shared(members)
-        assert described(group)["type"] == "Consumer"
-        wait_for_records(group, members)
-        finish(group, load, members)

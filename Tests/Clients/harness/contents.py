@@ -99,3 +99,8 @@ def differences(expected: dict[str, Any], found: dict[str, Any]) -> Iterator[str
         for name in sorted(expected[section].keys() | found[section].keys()):
             if expected[section].get(name) != found[section].get(name):
                 yield f"{section}, {name}: expected {expected[section].get(name)}, found {found[section].get(name)}"
+
+
+def assert_contents(expected: dict[str, Any], found: dict[str, Any]) -> None:
+    wrong = list(differences(expected, found))
+    assert not wrong, "\n".join(wrong)

@@ -47,11 +47,11 @@ def status(node: Node) -> dict[str, Any]:
     return json.loads(run(node, "cluster", "status", "--output", "json").stdout or '{"nodes": [], "problems": []}')
 
 
-def wait_for_healthy_status(node: Node, *flags: str, program: str | None = None) -> str:
-    """The output of `cluster status` once it succeeds. For a cluster that is recovering, or has nodes up to 0.6.0, which report elections as outages."""
+def wait_for_healthy_status(node: Node, *flags: str) -> str:
+    """The output of `cluster status` once it succeeds. For a cluster that is recovering."""
 
     def attempt() -> str:
-        done = run(node, "cluster", "status", *flags, program=program)
+        done = run(node, "cluster", "status", *flags)
         return done.stdout if done.returncode == 0 else ""
 
     return until(f"`cluster status` succeeds with the flags {flags}", attempt, pause=0.25)

@@ -1,6 +1,5 @@
 """A real Martlet node as a child process."""
 
-import functools
 import os
 import pathlib
 import signal
@@ -41,12 +40,6 @@ def binary() -> str:
 def example() -> str:
     """The program in Examples/Lines, which uses the Swift library: MARTLET_EXAMPLE, else the one that scripts/build has made."""
     return os.environ.get("MARTLET_EXAMPLE", str(ROOT / ".build/release/lines-example"))
-
-
-@functools.cache
-def options(program: str) -> str:
-    """The help of `serve`, to see what this build can be told."""
-    return subprocess.run([program, "serve", "--help"], capture_output=True, text=True, timeout=DEADLINE).stdout
 
 
 def free_ports(count: int) -> list[int]:
@@ -128,8 +121,7 @@ class Node:
         assert self.process is None, "already started"
         program = self.program or binary()
         command = [*self.wrapper, program, "serve", "--listen", self.listen, "--data-dir", str(self.directory / "data")]
-        if "--admin-listen" in options(program):  # its default port is one for the whole machine
-            command += ["--admin-listen", f"{self.admin_host}:{self.admin_port}"]
+        command += ["--admin-listen", f"{self.admin_host}:{self.admin_port}"]  # its default port is one for the whole machine
         if self.config:
             command += ["--config", str(self.config)]
         command += self.arguments

@@ -68,22 +68,6 @@ class JavaWriter:
         self.process.wait(DEADLINE)
 
 
-def transaction_state(cluster: Cluster, transactional_id: str) -> str | None:
-    """The state that DescribeTransactions v0 returns. None while the coordinator is moving or restarting."""
-    for node in cluster.nodes:
-        try:
-            with Wire(node.host, node.port, 5) as wire:
-                # The request header's tagged fields, a compact array of one compact string, and the request's tagged fields.
-                response = wire.call(65, 0, bytes([0, 2, len(transactional_id) + 1]) + transactional_id.encode() + b"\0")
-        except (OSError, EOFError):
-            continue
-        response.take(6)  # the response header's tagged fields, the throttle time, the array's length
-        if response.i16() == 0:
-            response.take(response.i8() - 1)  # the transactional id
-            return response.take(response.i8() - 1).decode()
-    return None
-
-
 class TransactionalLoad:
     """One topic, to which each library's producer writes in a thread. Every fourth transaction is aborted."""
 
@@ -103,23 +87,13 @@ class TransactionalLoad:
         self.held: list[tuple[ConfluentWriter, list[str], bool]] = []
 
     def _write(self, name: str) -> None:
-        previous = True
         # The pause limits the rate, which leaves processor time for the nodes.
         while not self.stopping.wait(0.05):
             number = self.counts[name]
             commit, values = number % 4 != 3, [f"{name} {number} {partition}" for partition in range(PARTITIONS)]
-            if commit != previous:
-                self._wait_for_markers(name)
             self.writers[name].transact(values, commit)
             (self.committed if commit else self.aborted).extend(values)
-            self.counts[name], previous = number + 1, commit
-
-    def _wait_for_markers(self, name: str) -> None:
-        """Release 0.2.0 can return the fatal INVALID_TXN_STATE for an EndTxn while it still writes the opposite markers of the previous transaction."""
-        deadline = time.monotonic() + DEADLINE
-        while (state := transaction_state(self.cluster, name)) in (None, "PrepareCommit", "PrepareAbort"):
-            assert time.monotonic() < deadline, f"the transaction of {name} stays in state {state}"
-            time.sleep(0.02)
+            self.counts[name] = number + 1
 
     def wait_for_progress(self) -> None:
         """Waits until each producer has committed and aborted again. Raises a producer's error."""

@@ -2,8 +2,6 @@
 
 import contextlib
 import os
-import pathlib
-import struct
 from collections.abc import Callable
 
 import pytest
@@ -12,6 +10,7 @@ from confluent_kafka import Producer
 from adapters.confluent import Confluent
 from adapters.java import Java
 from harness import batches, offenders, released
+from harness.cluster import Cluster
 from harness.node import Node
 from harness.offenders import compact
 from harness.waiting import DEADLINE, until
@@ -53,21 +52,10 @@ def test_an_idempotent_producer_keeps_its_order_when_some_batches_go_to_a_worker
     assert Confluent(node.address).watermarks("mixed", 0) == (0, len(sizes))
 
 
-def test_long_names_that_a_release_has_stored_are_listed_shortened(new_node: Callable[..., Node], tmp_path: pathlib.Path) -> None:
-    node, name = new_node({}, start=False), b"n" * 40_000
-    node.program = released.V0_2.unpack_program(tmp_path)
-    node.start()
-    with Wire(node.host, node.port) as wire:
-        assert wire.create_topic("t") == 0
-        partition = struct.pack(">iqi", 0, 5, -1) + b"\1\0"
-        commit = b"\0" + compact(name) + struct.pack(">i", -1) + b"\1\0\2" + compact(b"t") + b"\2" + partition + b"\0\0"
-        until("the offset is committed", lambda: wire.call(8, 8, commit).data[-5:-3] == b"\0\0")
-        initialize = b"\0" + compact(name) + struct.pack(">i", 60_000) + b"\0"
-        until("the transactional id has a producer id", lambda: wire.call(22, 2, initialize).data[5:7] == b"\0\0")
-    node.stop()
-    node.program = None
-    node.start()
-
+def test_long_names_that_a_release_has_stored_are_listed_shortened(new_cluster: Callable[..., Cluster]) -> None:
+    cluster, name = new_cluster(1, start=False), b"n" * 40_000
+    released.V0_2.start_cluster(cluster, "long-names")
+    [node] = cluster.nodes
     shortened = name[:32_764] + b"..."
     assert until("the Java client lists the group", lambda: Java(node.address).call("groups")) == [shortened.decode()]
     with Wire(node.host, node.port) as wire:

@@ -21,7 +21,7 @@ from harness.cluster import Cluster
 from harness.console import Api
 from harness.health import change, run, status
 from harness.node import Node, binary
-from harness.released import V0_1, V0_2, Release
+from harness.released import LAST, unpack_last_program
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=45)
@@ -45,9 +45,9 @@ def of_findings(findings: list[dict[str, Any]]) -> Problems:
     return {(re.sub("[A-Z]", lambda letter: "_" + letter[0].lower(), each["kind"]), each.get("node")) for each in findings}
 
 
-def by_status(node: Node) -> tuple[Problems, bool] | str:
+def by_status(node: Node, program: str | None = None) -> tuple[Problems, bool] | str:
     """Like each view, it returns the problems and whether all is well, or the output of an attempt that failed."""
-    done = run(node, "cluster", "status", "--output", "json")
+    done = run(node, "cluster", "status", "--output", "json", program=program)
     if not done.stdout:
         return done.stderr
     report = json.loads(done.stdout)
@@ -58,8 +58,8 @@ def by_status(node: Node) -> tuple[Problems, bool] | str:
     return {(each["kind"], each.get("node")) for each in report["problems"]}, report["isWell"]
 
 
-def by_doctor(node: Node) -> tuple[Problems, bool]:
-    done = run(node, "doctor", "--output", "json")
+def by_doctor(node: Node, program: str | None = None) -> tuple[Problems, bool]:
+    done = run(node, "doctor", "--output", "json", program=program)
     return of_findings(json.loads(done.stdout)["findings"]), done.returncode == 0
 
 
@@ -191,10 +191,9 @@ def test_limits_show_when_the_node_rejects_work(new_node: Callable[..., Node]) -
     wait_for(words, lambda: [each for each in words if each in run(node, "cluster", "status").stdout], "status")
 
 
-@pytest.mark.parametrize("release", [V0_1, V0_2], ids=lambda release: release.name)
 @pytest.mark.timeout(300)
-def test_old_and_new_commands_judge_old_and_new_nodes(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, release: Release) -> None:
-    old = release.unpack_program(tmp_path)
+def test_old_and_new_commands_judge_old_and_new_nodes(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    old = unpack_last_program(tmp_path)
     cluster = new_cluster(start=False)
     for node in cluster.nodes:
         node.program = old
@@ -210,6 +209,6 @@ def test_old_and_new_commands_judge_old_and_new_nodes(new_cluster: Callable[...,
         for view in (by_status, by_doctor):
             wait_for(({("node_drained", 2)}, False), lambda: view(third), view.__name__)
         expected = [True, True, not upgraded]
-        wait_for(expected, lambda: [node.get("release") == release.name for node in status(first)["nodes"]], "the releases")
-    for command in (["cluster", "status"], ["doctor"]):
-        wait_for(0, lambda: run(third, *command, program=old).returncode, f"the old {command}")
+        wait_for(expected, lambda: [node.get("release", "").startswith(LAST.name) for node in status(first)["nodes"]], "the releases")
+    for view in (by_status, by_doctor):
+        wait_for(({("node_drained", 2)}, False), lambda: view(third, old), f"the old {view.__name__}")

@@ -6,7 +6,7 @@ import pathlib
 import subprocess
 import urllib.error
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 from confluent_kafka import KafkaError, KafkaException
@@ -15,6 +15,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from adapters.java import Java
 from harness import released, roundtrip
 from harness.certificates import Certificates
+from harness.cluster import Cluster
 from harness.logins import SCRAM_512, Login
 from harness.node import NODES, Node, binary, free_ports
 from harness.records import fresh
@@ -186,17 +187,12 @@ def test_a_node_that_lacks_the_clients_listener_gets_no_leaderships(secured):
     assert "node 3 was not asked" in secured.martlet("acls", "refused")
 
 
-def test_an_upgraded_cluster_enforces_acls_without_a_further_step(new_cluster, tmp_path):
-    cluster = new_cluster(3, {"super.users": "User:ANONYMOUS", "limits.groups.shards": 2, "cores": 1}, start=False)
-    old = released.V0_2.unpack_program(tmp_path)
+def test_an_upgraded_cluster_enforces_acls_without_a_further_step(new_cluster: Callable[..., Cluster]) -> None:
+    """Release 0.2.0 did not record in the metadata that its nodes had the authorizer."""
+    cluster = new_cluster(3, {"super.users": "User:ANONYMOUS", "cores": 1}, start=False)
     for node in cluster.nodes:
-        node.program = old
         node.arguments += ENFORCING
-    cluster.start()
-    for node in cluster.nodes:
-        node.kill()
-        node.program = None
-        cluster.start()
+    released.V0_2.start_cluster(cluster)
     last = cluster.nodes[2]
     assert last.says("the cluster enforces ACLs")
     last.stop()

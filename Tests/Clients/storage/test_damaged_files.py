@@ -11,7 +11,6 @@ import subprocess
 from collections.abc import Callable
 
 import pytest
-from confluent_kafka.admin import AdminClient, NewTopic
 
 from adapters.confluent import Confluent
 from harness.batches import batch
@@ -21,7 +20,7 @@ from harness.mounts import on_loop_device
 from harness.node import Node, binary
 from harness.preload import preload
 from harness.records import Record
-from harness.released import V0_7
+from harness.released import unpack_last_program
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
@@ -163,7 +162,7 @@ def test_a_recovery_keeps_the_records_after_the_damage_in_every_journal(new_clus
 def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
     cluster = new_cluster(start=False)
     _, second, old = cluster.nodes
-    old.program = V0_7.unpack_program(tmp_path)
+    old.program = unpack_last_program(tmp_path)
     cluster.start()
     assert "everything has a leader" in second.martlet("cluster", "recover", "--execute")
     damage_journals(cluster, 3)
@@ -176,37 +175,13 @@ def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cl
     assert "Start all nodes" in failure("recover", "--execute")
     old.launch()
     assert all(node.says("has the most complete copy") for node in cluster.nodes)
-    until("all nodes accept the operator", lambda: f"{old.address} runs 0.7.0" in failure("recover"))
+    for node in cluster.nodes:
+        until("the node accepts the operator", lambda: "has the most complete copy" in node.martlet("cluster", "recover", status=None))
     assert "martlet cluster recover --execute" in failure("status").splitlines()[-1]
-    assert "Restart all nodes with this release first" in failure("recover", "--execute")
-    old.kill()
-    old.program = None
-    old.launch()
-    until("the upgraded node responds", lambda: "has the most complete copy" in old.martlet("cluster", "recover", status=None))
     assert "recovered" in second.martlet("cluster", "recover", "--execute", bootstrap=cluster.address)
     wait_for_healthy_status(second)
     write(cluster.address, [b"late"])
     expect(cluster.address, [*VALUES[:4], VALUES[5], b"late"])
-
-
-def test_a_partition_is_recovered_on_an_older_node_only_with_consent(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
-    cluster = new_cluster(start=False)
-    first, _, old = cluster.nodes
-    old.program = V0_7.unpack_program(tmp_path)
-    cluster.start()
-    admin = AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
-    admin.create_topics([NewTopic("t", 1, replica_assignment=[[3]])])["t"].result(DEADLINE)
-    until("the nodes witness each other", lambda: all((data(node) / "history/checkpoint").exists() for node in cluster.nodes))
-    for value in VALUES[:3]:
-        write(cluster.address, [value])
-    [journal] = data(old).glob("journal/*.journal")
-    old.kill()
-    flip(journal, journal.read_bytes().index(VALUES[1]))
-    old.start()
-    until("the partition needs a recovery", lambda: "t-0" in first.martlet("cluster", "recover", status=None))
-    assert f"{old.address} runs 0.7.0" in first.martlet("cluster", "recover", "--execute", status=1)
-    assert "t-0: recovered" in first.martlet("cluster", "recover", "--execute", "--accept-loss")
-    expect(cluster.address, VALUES[:1])
 
 
 @pytest.mark.parametrize("name", ["lock", "replay.crashes"])

@@ -19,6 +19,7 @@ from harness.cluster import Cluster
 from harness.flow import UNACKNOWLEDGED_MAX, Flow
 from harness.node import ROOT, Node
 from harness.pace import Pace
+from harness.released import LAST
 from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=50)
@@ -266,8 +267,9 @@ def test_a_missing_release_is_skipped_by_name_unless_it_must_be_there(tmp_path: 
     source = """from harness import released
 released.BUILT = released.PREBUILT / "nothing"
 @pytest.mark.sleeps
-def test_upgrade(tmp_path): released.V0_2.unpack_program(tmp_path)"""
-    reason = "the program of release 0.2.0 is missing: `scripts/prepare/released 0.2.0` builds it from commit 7960661"
+def test_upgrade(tmp_path): released.unpack_last_program(tmp_path)"""
+    commit = (LAST.folder / "commit").read_text()[:8]
+    reason = f"the program of release {LAST.name} is missing: `scripts/prepare/released` builds it from commit {commit}"
     monkeypatch.setenv("MARTLET_SHARED", str(tmp_path))
     monkeypatch.setenv("NEEDS_RELEASES", "")
     assert run_pytest(tmp_path, source, "--junit-xml=python.xml", ci="true")[0] == 0

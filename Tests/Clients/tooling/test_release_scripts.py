@@ -53,6 +53,12 @@ def test_a_release_passes_every_test_the_mutants_and_the_plain_build_of_a_fresh_
     assert places["swift build"] == places["swift test"] != str(checkout) and not Path(places["swift build"]).exists()
 
 
+def test_a_release_passes_all_fault_pairs(checkout: Path) -> None:
+    write_script(checkout / "scripts/test", 'echo "pairs: $MARTLET_FAULT_PAIRS"; echo "1 passed, 0 failed"')
+    commit(checkout)
+    assert "pairs: all" in check_release(checkout, "", "tests", status=0)
+
+
 @pytest.mark.parametrize("failing", COMMANDS)
 def test_a_release_fails_with_any_of_its_steps(checkout: Path, failing: str) -> None:
     assert check_release(checkout, failing, status=1)[-1] == "5 passed, 1 failed"
@@ -70,21 +76,21 @@ def test_a_release_is_checked_only_as_committed(checkout: Path) -> None:
     assert "differs from its commit" in line
 
 
-@pytest.mark.parametrize("folder", [".build/bin", ".build/release"])
-def test_the_tests_run_the_program_that_was_built_from_a_releases_commit(checkout: Path, folder: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    write_script(checkout / "scripts/build", f'cd "$(dirname "$0")/.." && mkdir -p {folder} && cp program {folder}/martlet')
-    write_script(checkout / "program", "echo old")
-    old = commit(checkout)
+def test_the_tests_run_the_program_that_was_built_from_the_last_releases_commit(checkout: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    write_script(checkout / "scripts/build", 'cd "$(dirname "$0")/.." && mkdir -p .build/bin && cp program .build/bin/martlet')
+    for release in released.RELEASES[-2:]:
+        write_script(checkout / "program", f"echo {release.name}")
+        released_commit, folder = commit(checkout), checkout / release.folder.relative_to(ROOT)
+        folder.mkdir(parents=True)
+        (folder / "commit").write_text(released_commit)
     write_script(checkout / "program", "echo new")
-    (checkout / "Tests/Clients/released/0.2.0").mkdir(parents=True)
-    (checkout / "Tests/Clients/released/0.2.0/commit").write_text(old)
     commit(checkout)
 
-    assert "there is no release 9.9" in run(checkout / "scripts/prepare/released", "9.9", status=1)
+    assert "usage: " in run(checkout / "scripts/prepare/released", released.RELEASES[-2].name, status=1)
     shallow = checkout.with_name("shallow")
     run("git", "clone", "--depth=1", checkout.as_uri(), shallow)
-    assert "run git fetch --unshallow" in run(shallow / "scripts/prepare/released", "0.2.0", status=1)
+    assert "run git fetch --unshallow" in run(shallow / "scripts/prepare/released", status=1)
     run("git", "-C", shallow, "fetch", "--unshallow")
-    run(shallow / "scripts/prepare/released", "0.2.0")
+    run(shallow / "scripts/prepare/released")
     monkeypatch.setattr(released, "BUILT", shallow / released.BUILT.relative_to(ROOT))
-    assert run(released.V0_2.unpack_program(checkout.parent)) == "old\n"
+    assert run(released.unpack_last_program(checkout.parent)) == f"{released.LAST.name}\n"

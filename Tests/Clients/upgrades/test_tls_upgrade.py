@@ -9,14 +9,14 @@ from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.durability import finish, start_loads, wait_for_progress
 from harness.load import ConfluentLoad
-from harness.released import RELEASES
+from harness.released import unpack_last_program
 
 pytestmark = pytest.mark.sleeps(seconds=20)
 
 
 def test_a_rolling_upgrade_over_tls(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
     cluster = new_cluster(certificates=Certificates(tmp_path / "certificates"), start=False)
-    old = RELEASES[-1].unpack_program(tmp_path)
+    old = unpack_last_program(tmp_path)
     for node in cluster.nodes:
         node.program = old
     cluster.start()

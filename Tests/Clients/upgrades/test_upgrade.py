@@ -1,4 +1,4 @@
-"""`martlet cluster upgrade` with nodes of this version; `test_released.py` has it between two."""
+"""`martlet cluster upgrade` with nodes of this version; `test_rolling_upgrade.py` has it between two."""
 
 import contextlib
 import fcntl

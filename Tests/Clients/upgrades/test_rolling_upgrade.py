@@ -1,0 +1,108 @@
+"""A cluster of the last release gets this version by a rolling upgrade, and can go back, while clients continue."""
+
+import contextlib
+import json
+import pathlib
+import shutil
+from collections.abc import Callable
+
+import pytest
+
+from harness.cluster import Cluster
+from harness.durability import finish, start_loads, wait_for_progress
+from harness.load import ConfluentLoad, JavaLoad
+from harness.members import Group
+from harness.node import Node
+from harness.released import LAST, unpack_last_program
+from harness.transactional import TransactionalLoad
+from harness.upgrading import Upgrade
+
+pytestmark = pytest.mark.computes(seconds=60)
+
+
+class Commits:
+    """A group whose members commit without end: no acknowledged commit is lost or goes back."""
+
+    def __init__(self, cluster: Cluster, group: Group):
+        self.cluster, self.group, self.members = cluster, group, group.working(2)
+        self.seen: dict[int, int] = {}
+
+    def check(self) -> None:
+        """Members go on; what was acknowledged before is there."""
+        before = [len(member.all("ack")) for member in self.members]
+        acknowledged: dict[int, int] = {}
+        for member in self.members:
+            for event in member.all("ack"):
+                for partition, offset in event["offsets"].items():
+                    acknowledged[int(partition)] = max(offset, acknowledged.get(int(partition), 0))
+        self.group.wait_for("committing", lambda: all(len(m.all("ack")) > b for m, b in zip(self.members, before)))
+        there = self.cluster.committed(self.group.name, self.group.topic, list(range(self.group.partitions)))
+        lost = {p: (o, there[p]) for p, o in acknowledged.items() if there[p] < o or there[p] < self.seen.get(p, 0)}
+        assert not lost, f"commits lost or gone back (acknowledged, there): {lost}"
+        self.seen = there
+
+
+def supported_feature_level(node: Node) -> int:
+    """The highest feature level that all nodes of its cluster support."""
+    status = json.loads(node.martlet("cluster", "status", "--output", "json", status=None))
+    return min(each["knowsFeatureLevel"] for each in status["nodes"])
+
+
+def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    old, level = unpack_last_program(tmp_path), LAST.feature_level
+    # From the program, so that this test needs no change when a feature level is added.
+    probe = new_cluster(1)
+    newest_level = supported_feature_level(probe.nodes[0])
+    probe.end()
+    assert newest_level >= level
+
+    cluster = new_cluster(start=False)
+    for node in cluster.nodes:
+        node.program = old
+    cluster.start()
+    first, _, third = cluster.nodes
+    upgrade = Upgrade(cluster)
+    libraries = {"confluent": ConfluentLoad, "java": JavaLoad}
+    loads = start_loads(cluster, list(libraries.values()), rate=100)
+    with contextlib.ExitStack() as stack:
+        groups = [Commits(cluster, stack.enter_context(Group(cluster, library, partitions=4, commit="count", every=0.05))) for library in libraries]
+        members = [member for commits in groups for member in commits.members]
+        generations = [member.generation() for member in members]
+        transactions = stack.enter_context(contextlib.closing(TransactionalLoad(cluster)))
+
+        def change(program: str | None, *, emptied: Node | None = None) -> str:
+            """Restarts each node with another program. The emptied node loses its data and gets snapshots from the others."""
+
+            def restart(node: Node) -> None:
+                wait_for_progress(loads)
+                transactions.wait_for_progress()
+                assert node.stop() == 0
+                if node is emptied:
+                    shutil.rmtree(node.directory / "data")
+                node.program = program
+                node.launch()
+
+            transactions.open_long_transactions()
+            said = upgrade.run(how=restart)
+            assert upgrade.asked == [1, 2, 3]
+            transactions.end_long_transactions()
+            transactions.wait_for_progress()
+            for commits in groups:
+                commits.check()
+            return said
+
+        # While one node holds the level, each can go back: with what this version wrote, or with snapshots that it sends.
+        third.environment = {"MARTLET_FEATURE_LEVEL_MAX": str(level)}
+        assert f"the feature level is {level}, as before" in change(None)
+        assert f"the feature level is {level}, as before" in change(old, emptied=first)
+        third.environment = {}
+        outcome = f"has risen from {level} to {newest_level}" if newest_level > level else f"is {level}, as before"
+        assert f"the feature level {outcome}" in change(None)
+        for member in members:
+            assert not member.all("refused", "error", "lost"), member.library
+            print(f"{member.library}: {len(member.all('ack'))} commits, the slowest in {max(e['took'] for e in member.all('ack')):.2f} s")
+        assert [member.generation() for member in members] == generations
+        transactions.finish()
+        print(f"transactions: {transactions.counts}, none failed")
+    finish(cluster, loads)
+    print({load.name: load.sent for load in loads})
