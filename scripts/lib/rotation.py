@@ -1,4 +1,4 @@
-"""Prints the parts of Tests/rotation.txt that CI leaves out for the checked-out commit.
+"""Prints the folders and files that CI leaves out for the checked-out commit. Tests/rotation.txt divides them into parts.
 
     rotation.py [CHECKOUT]
 
@@ -31,18 +31,26 @@ class Part:
     name: str
     seconds: int
     always_runs: bool
-    paths: tuple[str, ...]
-    """Its own files, and what it tests."""
+    tests: tuple[str, ...]
+    """The folder or the files that it runs."""
+    tested: tuple[str, ...]
 
 
 def read_parts(root: pathlib.Path) -> list[Part]:
     lines = (root / "Tests/rotation.txt").read_text().splitlines()
     rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
-    parts = [Part(name, int(seconds), paths == ["always"], (name, *paths)) for name, seconds, *paths in rows]
-    named = [path for part in parts for path in ([part.name] if part.always_runs else part.paths)]
-    if missing := [path for path in named if not (root / path).exists()]:
+
+    def matches(pattern: str) -> list[str]:
+        return sorted(str(path.relative_to(root)) for path in root.glob(pattern))
+
+    if missing := [path for name, _, *paths in rows for path in (name, *paths) if path != "always" and not matches(path)]:
         sys.exit(f"rotation.txt names paths that do not exist: {', '.join(missing)}")
-    return parts
+
+    def tests(name: str) -> tuple[str, ...]:
+        split_off = {file for other, *_ in rows if other.startswith(f"{name}/") for file in matches(other)}
+        return tuple(file for file in matches(f"{name}/test_*.py" if split_off else name) if file not in split_off)
+
+    return [Part(name, int(seconds), paths == ["always"], tests(name), tuple(paths)) for name, seconds, *paths in rows]
 
 
 def git(root: pathlib.Path, *arguments: str) -> str:
@@ -63,7 +71,7 @@ def changed_share(part: Part, files: list[str], weights: dict[str, float]) -> fl
     """A share, because a count would always favour the parts that test the most code."""
 
     def own(candidates: Iterable[str]) -> list[str]:
-        return [file for file in candidates if f"{file}/".startswith(tuple(f"{path}/" for path in part.paths))]
+        return [file for file in candidates if f"{file}/".startswith(tuple(f"{path}/" for path in part.tests + part.tested))]
 
     return sum(weights[file] for file in own(weights)) / max(1, len(own(files)))
 
@@ -88,13 +96,20 @@ def left_out(root: pathlib.Path) -> list[str]:
     others = [part for part in parts if not part.always_runs]
     if too_long := [part.name for part in others if seconds + part.seconds > BUDGET_SECONDS]:
         sys.exit(f"these parts of rotation.txt could never run beside those that always do: {', '.join(too_long)}")
-    names = []
+    omitted = []
     for part in by_priority(root, others):
         if seconds + part.seconds <= BUDGET_SECONDS:
             seconds += part.seconds
         else:
-            names.append(part.name)
-    return names
+            omitted.append(part)
+    paths = []
+    for part in omitted:
+        # A folder stands for all its files if none of its parts runs.
+        folder = part.name if (root / part.name).is_dir() else part.name.rpartition("/")[0]
+        siblings = [other for other in parts if f"{other.name}/".startswith(f"{folder}/")]
+        is_whole = any(other.name == folder for other in siblings) and all(other in omitted for other in siblings)
+        paths += [folder] if is_whole else part.tests
+    return list(dict.fromkeys(paths))
 
 
 if __name__ == "__main__":

@@ -27,7 +27,7 @@ from harness.waiting import DEADLINE, until
 
 SECONDS = float(os.environ.get("MARTLET_ROUTINE_SECONDS", 0))
 
-pytestmark = [pytest.mark.measures(seconds=55), pytest.mark.timeout(600 + SECONDS)]
+pytestmark = [pytest.mark.measures(seconds=150), pytest.mark.timeout(600 + SECONDS)]
 
 PARTITIONS = range(3)
 IDLE_GROUPS = {f"idle-{number}" for number in range(6)}

@@ -1,4 +1,4 @@
-"""CI always runs the parts that guard data, then the changed ones, and then others in turn. Only the commit decides."""
+"""CI always runs the parts that guard data and consumer groups, then the changed ones, and then others in turn. Only the commit decides."""
 
 import os
 import shutil
@@ -101,6 +101,19 @@ def test_a_checkout_without_history_still_gets_a_choice(checkout: Path, tmp_path
     assert chosen(checkout) == ROTATING[0]
 
 
+def test_some_files_of_a_folder_can_be_a_part_of_their_own(checkout: Path) -> None:
+    with open(checkout / "Tests/rotation.txt", "a") as table:
+        table.write("archive/test_restore* 300 Sources/archive/b\n")
+    commit(checkout, "archive/test_upload.py", "archive/test_restore.py", "archive/test_restore_losses.py")
+    for changed, omitted in {
+        "archive/test_upload.py": {"archive/test_restore.py", "archive/test_restore_losses.py", "groups", "mirror"},
+        "archive/test_restore.py": {"archive/test_upload.py", "groups", "mirror"},
+        "groups/a": {"archive", "mirror"},
+    }.items():
+        commit(checkout, changed)
+        assert sorted(left_out(checkout).split()) == sorted(omitted)
+
+
 def test_a_module_that_has_moved_is_an_error(checkout: Path) -> None:
     git(checkout, "mv", "Sources/mirror", "Sources/links")
     assert "do not exist: Sources/mirror" in left_out(checkout, status=1)
@@ -111,10 +124,10 @@ def test_a_part_that_can_never_fit_is_an_error(checkout: Path) -> None:
     assert "could never run beside those that always do: mirror" in left_out(checkout, status=1)
 
 
-def test_the_parts_that_guard_data_always_run_and_have_client_tests_of_every_kind() -> None:
+def test_the_parts_that_guard_data_and_groups_always_run_and_have_client_tests_of_every_kind() -> None:
     """A step without tests fails."""
     always = [line.split()[0] for line in (ROOT / "Tests/rotation.txt").read_text().splitlines() if line.endswith(" always")]
-    guards = {"Tests/Clients/replication", "Tests/Clients/upgrades", "Tests/Clients/filesystems", "scripts/suites/behaviour"}
+    guards = {f"Tests/Clients/{name}" for name in ("replication", "upgrades", "filesystems", "groups", "routine")} | {"scripts/suites/behaviour"}
     assert guards <= set(always) - set(left_out(ROOT).split())
     code = "".join(file.read_text() for part in always for file in (ROOT / part).glob("test_*.py"))
     assert [kind for kind in KINDS if f"pytest.mark.{kind}" not in code] == []
