@@ -71,7 +71,7 @@ import Testing
         let vote = Mutex<(@Sendable () -> Void)?>(nil)
         let sizes = Mutex<[Int]>([])
         let first = try await TestPeer(1) { configuration in
-            (configuration.features, configuration.limits.socketBytesMax) = (features, 4096)
+            configuration.limits.socketBytesMax = 4096
             configuration.started = { started in loop.withLock { $0 = started } }
             configuration.secure = { channel, _, _ in
                 let observer = WriteObserver { bytes in

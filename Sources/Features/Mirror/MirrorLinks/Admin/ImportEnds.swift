@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol

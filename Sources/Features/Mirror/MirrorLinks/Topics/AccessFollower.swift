@@ -28,8 +28,7 @@ struct AccessPlan: Sendable {
     func decide(acls wanted: [RequestedAcl], in image: MetadataImage) -> MetadataDecision<[String]> {
         guard image.mirrors.link(link) != nil else { return MetadataDecision([], []) }
         // In an image without ACLs, every valid one counts as added.
-        var blank = MetadataImage()
-        let parsed = blank.createRules(wanted)
+        let parsed = MetadataImage().createRules(wanted)
         var valid = Set<AccessRule>()
         var reasons = parsed.value.compactMap { $0?.message }
         for case .addRules(let rules) in parsed.commands { valid.formUnion(rules) }
