@@ -10,7 +10,6 @@ import sys
 import tempfile
 from pathlib import Path
 
-from former_chart import FormerChart
 from growth import FivePods, Growth, Voters
 from installation import Development, Manual
 from machines import DownPod, LostMachine, Throttling
@@ -34,7 +33,6 @@ SCENARIOS: dict[str, type[Scenario]] = {
     "replicas": Replicas,
     "rotation": Rotation,
     "revocation": Revocation,
-    "former-chart": FormerChart,
     "down-pod": DownPod,
     "throttling": Throttling,
     "lost-machine": LostMachine,
@@ -49,7 +47,6 @@ def parse_options() -> Options:
     parser.add_argument("--rate", type=int, default=20, help="records per second of the checking load (default: 20)")
     parser.add_argument("--pause-max", type=float, default=2, metavar="SECONDS", help="the longest that planned work may delay a record (default: 2)")
     parser.add_argument("--machine", nargs=3, metavar=("NAME", "STOP", "START"), help="for `lost-machine`: a machine, and commands that power it off and on")
-    parser.add_argument("--former", nargs=2, metavar=("CHART", "TAG"), help="for `former-chart`: the directory of chart 0.4.0, and the tag of its image")
     parser.add_argument("--only", nargs="+", choices=SCENARIOS, help="run only these scenarios")
     parser.add_argument("--keep", action="store_true", help="keep the release and the namespace of a scenario that fails")
     options = Options(**vars(parser.parse_args()))
@@ -57,8 +54,6 @@ def parse_options() -> Options:
         parser.error("--image needs a tag")
     if "lost-machine" in (options.only or SCENARIOS) and not options.machine:
         parser.error("give --machine, or leave out lost-machine with --only")
-    if "former-chart" in (options.only or SCENARIOS) and not options.former:
-        parser.error("give --former, or leave out former-chart with --only")
     return options
 
 

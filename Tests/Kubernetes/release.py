@@ -52,7 +52,6 @@ class Release:
         self.helm_command = ("helm", "--kube-context", context, "--namespace", self.name)
         repository, _, tag = image.rpartition(":")
         self.values: dict[str, Any] = {"image": {"repository": repository, "tag": tag}}
-        self.chart = CHART
         self.client_machine = ""
         """Where the clients run. Empty for any machine."""
         self.former_pods: set[str] = set()
@@ -114,7 +113,7 @@ class Release:
 
     def apply(self, **changes: object) -> str:
         values = {**self.values, **changes}
-        printed = self.helm("upgrade", str(self.chart), "--install", "--wait", "--history-max=0", "--values", "-", stdin=json.dumps(values))
+        printed = self.helm("upgrade", str(CHART), "--install", "--wait", "--history-max=0", "--values", "-", stdin=json.dumps(values))
         self.values = values
         return printed
 
@@ -124,7 +123,7 @@ class Release:
         before = self.revision()
         with tempfile.NamedTemporaryFile("w") as values:
             print(json.dumps({**self.values, **changes}), file=values, flush=True)
-            command = [*self.helm_command, "upgrade", self.name, str(self.chart), "--wait", "--history-max=0", "--values", values.name]
+            command = [*self.helm_command, "upgrade", self.name, str(CHART), "--wait", "--history-max=0", "--values", values.name]
             helm = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
             try:
                 until("the upgrade has come far enough", lambda: helm.poll() is not None or condition())

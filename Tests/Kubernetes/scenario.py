@@ -33,7 +33,6 @@ class Options:
     rate: int
     pause_max: float
     machine: list[str] | None
-    former: list[str] | None
     only: list[str] | None
     keep: bool
 

@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import subprocess
+from typing import Any
 
 import pytest
 import yaml
@@ -20,20 +21,23 @@ def test_the_chart_has_the_version_of_the_program() -> None:
     assert chart["version"] == chart["appVersion"] == subprocess.check_output([binary(), "--version"], text=True).split()[0]
 
 
+def settings(resources: dict[str, Any], name: str = "martlet") -> str:
+    return resources[f"StatefulSet/{name}"]["spec"]["template"]["metadata"]["annotations"]["martlet/settings"]
+
+
 def test_settings_include_tiered_storage_and_keep_large_numbers() -> None:
     resources = render(config={"log.retention.ms": 86_400_000_000}, tieredStorage={"url": "s3://records/a", "existingSecret": "keys"})
-    settings = resources["ConfigMap/martlet"]["data"]["martlet.yaml"].splitlines()
-    assert {"log.retention.ms: 86400000000", "archive: s3://records/a", "archive.credentials: keys"} <= set(settings)
+    assert {"log.retention.ms: 86400000000", "archive: s3://records/a", "archive.credentials: keys"} <= set(settings(resources).splitlines())
     assert resources["StatefulSet/martlet"]["spec"]["template"]["spec"]["containers"][0]["envFrom"] == [{"secretRef": {"name": "keys"}}]
 
 
 def test_revocation_lists_are_mounted_from_a_secret() -> None:
     resources = render(tls={"crlSecret": "revoked"})
-    assert "tls.crl: /etc/martlet/crl/crl.pem" in resources["ConfigMap/martlet"]["data"]["martlet.yaml"].splitlines()
+    assert "tls.crl: /etc/martlet/crl/crl.pem" in settings(resources).splitlines()
     pod = resources["StatefulSet/martlet"]["spec"]["template"]["spec"]
     assert {"name": "crl", "mountPath": "/etc/martlet/crl"} in pod["containers"][0]["volumeMounts"]
     assert [volume["secret"]["secretName"] for volume in pod["volumes"] if volume["name"] == "crl"] == ["revoked"]
-    assert "tls.crl" not in render()["ConfigMap/martlet"]["data"]["martlet.yaml"]
+    assert "tls.crl" not in settings(render())
 
 
 def test_cert_manager_and_node_ports_cover_every_node() -> None:
@@ -112,7 +116,7 @@ def test_a_template_cannot_change_the_labels_of_the_selector() -> None:
 def test_a_single_node_with_another_name_is_its_own_only_peer() -> None:
     resources = render(replicas=1, fullnameOverride="kafka", enabled=True)
     assert all("kafka" in name and "martlet" not in name for name in resources)
-    assert yaml.safe_load(resources["ConfigMap/kafka"]["data"]["martlet.yaml"])["peers"] == ["0@kafka-0.prod.svc:9094"]
+    assert yaml.safe_load(settings(resources, "kafka"))["peers"] == ["0@kafka-0.prod.svc:9094"]
 
 
 @pytest.mark.parametrize(("pod", "peers"), [(2, 0), (3, 3), (6, 6)])

@@ -102,6 +102,13 @@ def test_kept_volumes_need_their_number_of_nodes(hooks: Hooks) -> None:
     assert not hooks.refusal(render(replicas=1))
 
 
+def test_the_pods_of_a_chart_that_the_hooks_cannot_read_are_left_alone(hooks: Hooks) -> None:
+    running = hooks.release()
+    hooks.set_running(running, [running] * 3)
+    hooks.api.resources["pods"]["items"][0]["metadata"]["annotations"] = {}
+    assert "First upgrade with the chart and the image of release 0.8.0" in hooks.refusal(hooks.release(allowOutage=True))
+
+
 def test_a_rejected_request_does_not_pass_for_an_empty_namespace(hooks: Hooks) -> None:
     hooks.mount("api/token", "expired")
     assert "status 401" in hooks.refusal(render())

@@ -4,6 +4,7 @@ trap explain_failure EXIT
 check_settings
 observe
 check_name
+check_chart
 check_single_node
 check_secrets
 stop_other_hooks

@@ -56,27 +56,6 @@ labels: {{- include "martlet.labels" $root | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{/* The last revision before the upgrade from chart 0.4.0, or 0 if the release began with a later chart. */}}
-{{- define "martlet.formerChartRevision" -}}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "martlet.name" .) }}
-{{- if and $running (not (dig "spec" "template" "metadata" "annotations" "martlet/template" "" $running)) }}
-  {{- sub .Release.Revision 1 }}
-{{- else }}
-  {{- dig "metadata" "annotations" "martlet/former-chart-revision" "0" $running }}
-{{- end }}
-{{- end }}
-
-{{/* Empty unless Helm still has revisions of chart 0.4.0. A rollback copies its target, so any earlier revision may be one. */}}
-{{- define "martlet.formerChartWarning" -}}
-{{- range untilStep (include "martlet.formerChartRevision" . | int) 0 -1 }}
-  {{- if lookup "v1" "Secret" $.Release.Namespace (printf "sh.helm.release.v1.%s.v%d" $.Release.Name .) -}}
-A rollback past auth.enabled to a revision of chart 0.4.0 would take the cluster down. Delete the earlier revisions:
-  kubectl -n {{ $.Release.Namespace }} delete secret -l 'owner=helm,name={{ $.Release.Name }},version<{{ sub $.Release.Revision 1 }},status!=deployed'
-    {{- break }}
-  {{- end }}
-{{- end }}
-{{- end }}
-
 {{/* What all pods share. */}}
 {{- define "martlet.pod" -}}
 automountServiceAccountToken: false

@@ -46,8 +46,3 @@
     {{- fail "first move the nodes to the issuer's CA with tls.source=secret: see Certificates in docs/reference/helm-chart.md" }}
   {{- end }}
 {{- end }}
-
-{{- /* A rollback runs its target's hooks. Those of chart 0.4.0 cannot turn authentication off, and do not refuse to. */}}
-{{- if and .Values.auth.enabled (not (lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "user" "")) }}
-  {{- with include "martlet.formerChartWarning" . }}{{ fail (print "first finish an upgrade to this chart without auth.enabled. " .) }}{{ end }}
-{{- end }}

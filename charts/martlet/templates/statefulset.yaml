@@ -8,14 +8,13 @@ kind: StatefulSet
 metadata: {{- include "martlet.metadata" (list . "") | nindent 2 }}
   annotations:
     martlet/storage: {{ toJson .Values.storage | quote }}
-    martlet/former-chart-revision: {{ include "martlet.formerChartRevision" . | quote }}
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ .Values.replicas }}
   # No node becomes ready alone. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   selector: {{ $selector }}
-  {{- /* Scripts that search the manifest for images expect the quotes of chart 0.4.0. */}}
+  {{- /* Scripts that search the manifest for images expect them in quotes. */}}
   {{- $image := (include "martlet.container" . | fromYaml).image }}
   template: {{- toYaml $pod | replace (printf " image: %s\n" $image) (printf " image: %q\n" $image) | nindent 4 }}
   volumeClaimTemplates:

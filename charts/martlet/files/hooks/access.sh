@@ -37,9 +37,6 @@ record_password() {
 
 prepare_access() {
     record_password
-    # Chart 0.4.0 had only the ConfigMap.
-    record_also users "$(field configmap.data.users)"
-    record_also acls "$(field configmap.data.acls)"
     if wants_sasl && is_connected && [ -z "$(pods uses_sasl)" ] && [ -n "$(wanted_password)" ]; then
         # The nodes create admin only in a cluster that has never had a user.
         tolerate CLUSTER_AUTHORIZATION_FAILED martlet users set admin <"$MOUNTS/admin/password"

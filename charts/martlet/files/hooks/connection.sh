@@ -7,14 +7,8 @@ connection_problem="no pod is ready"
 # Prints nothing if the wanted release has yet to create the Secret.
 wanted_password() { [ ! -e "$MOUNTS/admin/password" ] || head -n 1 "$MOUNTS/admin/password"; }
 
-# Prints what a pod demands of its clients, as martlet.protections does. Pods of chart 0.4.0 do not say, and use the ConfigMap.
-protections() {
-    if [ -n "$(pod_field "$1" metadata.annotations.martlet/template)" ]; then
-        pod_field "$1" metadata.annotations.martlet/protections
-    elif [ -n "$(field configmap.data.user)" ]; then
-        union SASL ACLs
-    fi
-}
+# Prints what a pod demands of its clients, as martlet.protections does.
+protections() { pod_field "$1" metadata.annotations.martlet/protections; }
 
 uses_sasl() { grep -qx SASL <<<"$(protections "$1")"; }
 wants_sasl() { grep -qx SASL <<<"$PROTECTIONS"; }

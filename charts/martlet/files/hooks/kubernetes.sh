@@ -49,6 +49,13 @@ check_name() {
     done
 }
 
+is_unknown() { exists "$1" && [ -z "$(pod_field "$1" metadata.annotations.martlet/template)" ]; }
+
+# The other checks read the annotations of the pods, and would pass without them.
+check_chart() {
+    [ -z "$(pods is_unknown)" ] || refuse "The running pods are from a chart before 0.5.0. First upgrade with the chart and the image of release 0.8.0."
+}
+
 # A new release can wait for its Secrets, but a running one would lose a node meanwhile.
 check_secrets() {
     local key

@@ -48,12 +48,7 @@ check_feature_level() {
         "Upgrade with the wanted values, but keep the running image and feature-level-max."
 }
 
-has_archive() {
-    local settings
-    settings=$(pod_field "$1" metadata.annotations.martlet/settings)
-    # Pods of chart 0.4.0 use the ConfigMap.
-    grep -q '^archive:' <<<"${settings:-$(field configmap.data.martlet.yaml)}"
-}
+has_archive() { grep -q '^archive:' <<<"$(pod_field "$1" metadata.annotations.martlet/settings)"; }
 
 check_archive() {
     local topics
