@@ -38,8 +38,8 @@ class Manual(Scenario):
             release.apply(fullnameOverride="renamed")
         with self.refusal("cannot change from 3 to 1"):
             release.apply(replicas=1)
-        with self.refusal("would support only 14"):
-            release.apply(config={"feature-level-max": 14})
+        with self.refusal("would support only 19"):
+            release.apply(config={"feature-level-max": 19})
         with self.refusal("-pull-image"):
             release.helm("upgrade", str(CHART), "--reuse-values", "--set", "image.tag=absent,image.pullPolicy=Never", "--timeout=10s")
 

@@ -12,6 +12,7 @@ from harness.certificates import Certificates
 from harness.chart import Hooks, render
 from harness.cluster import Cluster
 from harness.node import Node, binary
+from harness.released import RELEASES
 from harness.waiting import until
 
 pytestmark = pytest.mark.computes(seconds=50)
@@ -273,15 +274,31 @@ def test_a_certificate_that_would_split_the_cluster_is_refused(hooks: Hooks, tmp
     assert "has expired" in hooks.refusal(render(), "rollback", CERTIFICATE_END="1")
 
 
-@pytest.mark.parametrize(
-    ("values", "complaint"),
-    [({"replicas": 1}, "cannot change from 3 to 1"), ({"config": {"feature-level-max": 10}}, "would support only 10")],
-)
-@pytest.mark.usefixtures("served")
-def test_a_step_that_the_nodes_could_not_follow_is_refused(hooks: Hooks, values: dict[str, object], complaint: str) -> None:
+def test_a_step_that_the_nodes_could_not_follow_is_refused(hooks: Hooks, served: Node) -> None:
     running = hooks.release()
     hooks.set_running(running, [running] * 3)
-    assert complaint in hooks.refusal(hooks.release(**values), "rollback")
+    assert "cannot change from 3 to 1" in hooks.refusal(hooks.release(replicas=1), "rollback")
+    lower = json.loads(served.martlet("cluster", "status", "--output", "json"))["featureLevel"] - 1
+    assert f"would support only {lower}" in hooks.refusal(hooks.release(config={"feature-level-max": lower}), "rollback")
+
+
+@pytest.mark.parametrize(("is_held", "wants_last_release", "is_refused"), [(False, False, False), (True, False, True), (True, True, False)])
+def test_an_upgrade_needs_a_level_at_which_the_image_serves(
+    hooks: Hooks, new_node: Callable[..., Node], tmp_path: Path, is_held: bool, wants_last_release: bool, is_refused: bool
+) -> None:
+    last = RELEASES[-1]
+    level = last.feature_level - is_held
+    node = new_node({"feature-level-max": level}, start=False, certificates=hooks.certificates)
+    node.program = last.unpack_program(tmp_path)
+    node.start()
+    hooks.port = node.tls_port
+    if wants_last_release:
+        (hooks.directory / "martlet").unlink()
+        (hooks.directory / "martlet").symlink_to(node.program)
+    running = hooks.release(replicas=1, image={"tag": "running"})
+    hooks.set_running(running, [running])
+    refusal = hooks.refusal(hooks.release(replicas=1, allowOutage=True))
+    assert f"feature level {level}, which is too low" in refusal and "The cluster has not changed" in refusal if is_refused else not refusal, refusal
 
 
 def test_tiered_storage_stays_until_no_topic_uses_it(hooks: Hooks, new_node: Callable[..., Node]) -> None:

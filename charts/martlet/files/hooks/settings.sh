@@ -37,6 +37,13 @@ trial_status() (
 # Prints a number of the JSON on standard input.
 json_number() { sed -nE "s/.*\"$1\":([0-9]+).*/\1/p"; }
 
+# An image rejects a feature-level-max below the lowest level at which it serves.
+serves_at_level() {
+    local output
+    output=$(env -i "PATH=$PATH" martlet serve --feature-level-max "$1" --data-dir /dev/null/none 2>&1) || true
+    [[ $output == *"the data directory /dev/null/none cannot be used"* ]]
+}
+
 check_feature_level() {
     local limit status supported level
     limit=${MARTLET_FEATURE_LEVEL_MAX:-$(sed -nE 's/^feature-level-max: "?([0-9]+).*/\1/p' <<<"$SETTINGS")}
@@ -44,7 +51,11 @@ check_feature_level() {
     supported=$(json_number knowsFeatureLevel <<<"$status")
     # An unhealthy cluster reports its level too.
     level=$(martlet cluster status --timeout 10 --output json | json_number featureLevel)
-    [ "${level:-0}" -le "$supported" ] || refuse "The cluster is at feature level $level, and the wanted nodes would support only $supported." \
+    [ -n "$level" ] || return 0
+    serves_at_level "$level" || refuse "The cluster is at feature level $level, which is too low for a rolling upgrade to the wanted image." \
+        "First upgrade to release 0.8.0 without feature-level-max, and then repeat this command." \
+        "Or stop all nodes: see \"Upgrade from an older release\" in docs/reference/helm-chart.md."
+    [ "$level" -le "$supported" ] || refuse "The cluster is at feature level $level, and the wanted nodes would support only $supported." \
         "Upgrade with the wanted values, but keep the running image and feature-level-max."
 }
 
