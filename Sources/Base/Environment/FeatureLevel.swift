@@ -17,7 +17,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     /// The level before this one, at which a cluster does not have this level's features yet.
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
-    /// The levels at which this release serves. The lowest is the last release's highest.
+    /// The levels at which this release serves. The lowest is the last release's highest. The highest adds no format, and
+    /// only ends the time in which the last release may join.
     public static let known = FeatureLevel(19)...FeatureLevel(20)
 
     /// The level of empty metadata.
@@ -49,12 +50,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let evictionByOffset = FeatureLevel(10)
     /// Partitions keep older aborted transactions in the indexes of their segments.
     public static let abortIndex = FeatureLevel(10)
-    /// A node's advertised addresses can be changed while it runs.
-    public static let dynamicAddresses = FeatureLevel(10)
     /// The leader logs segment rolls, so that all replicas roll at the same offsets.
     public static let sharedRolls = FeatureLevel(10)
-    /// Nodes report the latency of their disks to each other. An older node would log a warning for each report.
-    public static let diskReports = FeatureLevel(10)
     /// Nodes forward the requests of single-address listeners to each other, over a third connection.
     public static let forwarding = FeatureLevel(10)
     /// The archive has a manifest and an owner.
@@ -63,10 +60,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let consumerProtocol = FeatureLevel(10)
     /// The group coordinator keeps a history of committed offsets.
     public static let offsetHistory = FeatureLevel(10)
-    /// Every node opens segment files on demand, so its open file limit does not limit the partitions.
-    public static let filesOnDemand = FeatureLevel(10)
-    /// Every node slows its Raft timeouts when many partitions are awake, so leaders may slow their heartbeats.
-    public static let stretchedTicks = FeatureLevel(10)
     /// An unclean election of a transaction coordinator fences all its producers, and participants abort hanging transactions.
     public static let fencingAfterRecovery = FeatureLevel(10)
     /// Nodes remember how far the journals of their peers were durable, and a recovery starts a new cluster epoch.
@@ -77,8 +70,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let offsetTopicIDs = FeatureLevel(11)
     /// The scrubber compares checksums between replicas.
     public static let replicaComparison = FeatureLevel(11)
-    /// Nodes report to each other whether they are fit to lead.
-    public static let fitnessReports = FeatureLevel(11)
     /// The metadata records a restore from the archive until it is complete, and the archive's owner writes heartbeats.
     public static let restoreInProgress = FeatureLevel(11)
     /// Share groups exist (KIP-932), and partitions store their delivery state.
@@ -89,8 +80,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let mirrors = FeatureLevel(14)
     /// Coordinators log which members have given up on a held heartbeat.
     public static let impatientMembers = FeatureLevel(15)
-    /// New schemas with metadata or rules get the GUIDs of Confluent's registry.
-    public static let confluentGUIDs = FeatureLevel(15)
     /// A planned promotion copies the transactional ids of a mirror's source.
     public static let mirroredTransactionalIDs = FeatureLevel(15)
     /// A partition logs its unclean election, which starts the share groups that have no start offset. The metadata logs its own.
@@ -115,8 +104,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let gatewayImports = FeatureLevel(16)
     /// Streams groups exist (KIP-1071).
     public static let streamsGroups = FeatureLevel(16)
-    /// Nodes report to each other which nodes they hear, and so find broken links.
-    public static let linkReports = FeatureLevel(16)
     /// A recovery point names the groups of the topics that it does not cover, and a restore can hold all topics.
     public static let uncoveredGroups = FeatureLevel(16)
     /// The cluster can have the topic `__consumer_offsets`, and coordinators report their changes to its leader.
@@ -125,28 +112,12 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let balancing = FeatureLevel(16)
     /// Large appends go straight to their segment files, and the journal refers to them.
     public static let journalBypass = FeatureLevel(17)
-    /// Nodes report their clocks to each other.
-    public static let clockReports = FeatureLevel(18)
     /// A partition's checkpoints and snapshots have the coordinator epoch of each producer's last marker.
     public static let coordinatorEpochs = FeatureLevel(18)
-    /// All nodes refuse to delete a protected topic or its records.
-    public static let deletionProtection = FeatureLevel(18)
-    /// Nodes confirm received bytes, serve several pieces of a snapshot at once, and let rarely written partitions sleep sooner.
-    public static let distantPeers = FeatureLevel(18)
     /// The metadata records which replicas healing has replaced.
     public static let replicaHomes = FeatureLevel(18)
-    /// Members send their addresses to a node that joins.
-    public static let memberAddresses = FeatureLevel(18)
-    /// A fixed voter of each transaction shard lists it for Java, whoever leads it.
-    public static let shardHomes = FeatureLevel(18)
-    /// An unclean election keeps the intact entries after a journal's damage. It depends on the elected node, not on the cluster's level.
-    public static let salvagedEntries = FeatureLevel(19)
     /// Checkpoints write only what has changed. A partition keeps long lists in page files and large tables in a table file, and its list
     /// of archived objects is packed. A coordinator shard appends its entries to the file `changes`. A partition's manifest may be
     /// overwritten in place.
     public static let checkpointPages = FeatureLevel(19)
-    /// The archive lists the offset files that a coordinator is about to create or delete.
-    public static let pendingOffsetFiles = FeatureLevel(19)
-    /// A restarted node learns from its peers that it may write to the archive. It depends on the peer, not on the cluster's level.
-    public static let soleOwnerCalls = FeatureLevel(20)
 }

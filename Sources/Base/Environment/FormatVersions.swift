@@ -4,7 +4,7 @@
 /// that every node can read it, even after a rollback to the previous release.
 ///
 /// To add a version:
-/// 1. Add the next number to `FeatureLevel.known`, with a line that describes it. The features of a release can share a level.
+/// 1. Name the release's new level in `FeatureLevel`, with a line that describes it. The features of a release share that level.
 /// 2. Append that level to the format's list: `FormatVersions(since: .first, .compaction)`. Its position in the list is the version number.
 /// 3. Write and read the new fields only `if version >= 2`. For older bytes, the reader uses a value that means "unknown".
 /// 4. On the leader (never in `replay`), put new data into a record only if the cluster has the level (`Decision.featureLevel`,

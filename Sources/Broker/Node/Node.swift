@@ -206,6 +206,9 @@ package final class Node: Sendable {
 
     func hasSupportedLevel(_ image: MetadataImage) -> Bool { image.featureLevel >= configuration.features.lowerBound }
 
+    /// Whether the node has data, and its metadata's checkpoint is below the levels at which it serves.
+    package var startsBelowItsLevels: Bool { hadEarlierLife && !hasSupportedLevel(metadataCheckpoint?.image ?? MetadataImage()) }
+
     func noteCaughtUp() {
         guard hasSupportedLevel(gateway.metadata.current) else { return }
         let isNew = progress.withLock { progress in
@@ -313,7 +316,7 @@ package final class Node: Sendable {
     private func levelObstacle(_ image: MetadataImage) -> String {
         "this node's metadata has feature level \(image.featureLevel), and it serves nothing until a majority of the metadata quorum has "
             + "level \(configuration.features.lowerBound). Start the other nodes. If they run a release before 0.8.0 or hold the level, "
-            + "this node's former release still starts: \(FeatureLevel.waysFromOlderReleases) [feature_level_unsupported]"
+            + "\(FeatureLevel.waysFromOlderReleases) [feature_level_unsupported]"
     }
 
     /// Whether the running nodes have yet to register, raise the feature level or create the transaction shards.

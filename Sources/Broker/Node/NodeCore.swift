@@ -120,7 +120,7 @@ package final class NodeCore: CoreBody {
                     LogRetention(context, health: node.gateway.health, featureServices: featureServices, at: now),
                     LogCompactor(context, featureServices: featureServices, at: now),
                     selfRepair,
-                    try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
+                    try DamageLedger(context, opener: opener, repairs: selfRepair.segments, disputes: selfRepair.disputes),
                     featureServices.start(node.features, on: context),
                     MemoryReporter(context, memory: node.gateway.health.memory, budget: node.budget, peers: node.peers),
                     isHome ? node.clockFile.map { ClockRecorder(context, file: $0, at: now) } : nil,

@@ -5,9 +5,9 @@ package import Replication
 ///
 /// For each peer the order is `introduced`, then `connected` and frames, then `disconnected`. The sequence repeats on a reconnect.
 package protocol PeerEvents: AnyObject, Sendable {
-    /// A node of this cluster has named the cluster's feature level in a handshake. Precedes the connection's other events, and is also
-    /// called if this node does not support that level.
-    func announced(_ level: FeatureLevel, by peer: VoterID)
+    /// A node of this cluster has named its feature levels and the cluster's in a handshake. Precedes the connection's other events, and
+    /// is also called if the two nodes have no level in common.
+    func announced(_ levels: PeerFeatures, by peer: VoterID)
     /// The control lane to the peer is ready, or the peer's introduction has changed.
     func introduced(_ peer: PeerIntroduction)
     /// Both lanes are connected. Called again when the bulk lane reconnects.

@@ -89,8 +89,8 @@ package struct PeerGreeting: Hashable, Sendable {
         if introduction.voter == own.voter { return "node \(ours) has connected to itself" }
         if theirs == ours { return "two nodes have the id \(ours)" }
         if version(with: ownVersions) == nil {
-            return
-                "node \(theirs) supports \(Self.text(versions)) of the peer protocol, but node \(ours) supports \(Self.text(ownVersions)): upgrade one release at a time"
+            return "node \(theirs) supports \(Self.text(versions)) of the peer protocol, but node \(ours) supports "
+                + "\(Self.text(ownVersions)): \(FeatureLevel.waysFromOlderReleases)"
         }
         return introduction.objection(of: own) ?? ownFeatures.objection(to: theirs, knowing: levels)
             ?? levels.objection(to: ours, knowing: ownFeatures.announced)

@@ -127,6 +127,32 @@ struct ClusterEntry {
         }
     }
 
+    /// Keeps a node whose metadata is below its levels out of Raft while nodes of an older release run. Otherwise a sole voter, or two
+    /// nodes of three, would raise the level and lock the others out.
+    func awaitStopOfOlderNodes(before node: Node, peers: [NodeID], logger: Logger) async throws {
+        guard let router, node.startsBelowItsLevels else { return }
+        let lowest = node.configuration.features.lowerBound
+        var older: [NodeID] = []
+        repeat {
+            let deadline = ContinuousClock.now + Self.lookMax
+            // The nodes that have joined a sole founder may be missing from its peers, but they keep dialling it.
+            while ContinuousClock.now < deadline, !older.isEmpty || cluster.founders.count == 1 || !router.hasTried(peers) {
+                if router.hasHeard(of: lowest) { return }
+                try await Task.sleep(for: Self.retry)
+            }
+            let previous = older
+            older = router.takePeers(below: lowest)
+            guard !older.isEmpty, older != previous else { continue }
+            ServiceManager(logger: logger).reportWaiting("waiting for the nodes of an older release to stop", needsOtherNodes: true)
+            logger.warning(
+                """
+                nothing has changed, and this node serves nothing, because these nodes run a release before 0.8.0 or hold the feature \
+                level below \(lowest): \(older.map { "\($0)" }.joined(separator: ", ")). Either \(FeatureLevel.waysFromOlderReleases) \
+                [feature_level_unsupported]
+                """)
+        } while !older.isEmpty
+    }
+
     /// Routes peer events to the node from now on.
     func open(_ node: Node) { router?.open(node) }
 }

@@ -50,6 +50,10 @@ struct FinalFlush {
         guard let archive, node.environment.archive != nil, timeLeft > .zero,
             node.gateway.metadata.current.topics.values.contains(where: \.writesToArchive)
         else { return }
+        guard !archive.isUnconfirmed else {
+            timeLeft = .zero
+            return logger.warning("stopping before uploads have begun; the records that are not archived stay on the nodes' disks")
+        }
         let id = Int64.random(in: 1 ... .max)
         let began = ContinuousClock.now
         let responses = PeerResponses()

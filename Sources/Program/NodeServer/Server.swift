@@ -135,6 +135,7 @@ package struct Server {
         configuration.firstVoters = entry.cluster.founders
         let node = try Node(configuration, features: allFeatures, environment: environment, peers: entry.mesh ?? NoPeers())
         importDialler?.attach(node.gateway.schemas)
+        try await entry.awaitStopOfOlderNodes(before: node, peers: options.peers.others(than: configuration.id).map(\.node), logger: logger)
         try await cores.start { try node.makeCore($0) }
         admin.runs(node, on: cores)
         tls.attach(to: node)

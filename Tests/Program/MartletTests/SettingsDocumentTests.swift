@@ -34,7 +34,8 @@ struct SettingsDocumentTests {
         let docs = Self.root.appendingPathComponent("docs")
         let pages = try FileManager.default.subpathsOfDirectory(atPath: docs.path).filter { $0.hasSuffix(".md") }
         for page in pages where !page.hasPrefix("internals/") && page != "reference/tuning.md" {
-            let words = Set(try String(contentsOf: docs.appendingPathComponent(page), encoding: .utf8).split(separator: "`").map(String.init))
+            let words = Set(
+                try String(contentsOf: docs.appendingPathComponent(page), encoding: .utf8).split(separator: "`").map(String.init))
             #expect(tuning.filter(words.contains) == [], "\(page)")
         }
     }

@@ -130,6 +130,7 @@ struct UpgradeCommandTests {
             (before: "9 9 9", after: "8 9 9", restarted: [1], behind: ""),
             (before: "8 8 8", after: "9 9 8", restarted: [1, 2, 3], behind: "3"),
             (before: "9 9 8", after: "9 9 8", restarted: [3], behind: "3"),
+            (before: "8 9 8", after: "8 9 8", restarted: [2], behind: "2"),
             (before: "9 9 9", after: "8 9 8", restarted: [1, 2, 3], behind: "2"),
             (before: "10 9 10", after: "10 9 10", restarted: [1, 2, 3], behind: "2"),
         ] as [(before: String, after: String, restarted: [Int32], behind: String)])
@@ -151,7 +152,7 @@ struct UpgradeCommandTests {
             return FeatureLevels(facts: facts)?.outlook
         }
         #expect(outlook("1@1-19,2@19-19") == nil)
-        #expect(outlook("1@1-19,2@19-20") == "20 when these nodes are upgraded: 1")
+        #expect(outlook("1@1-19,2@19-20") == "it rises to 20 after these nodes are upgraded and run without feature-level-max: 1")
         #expect(outlook("1@19-20,2@19-20", risesAt: "86400000")?.hasPrefix("it rises to 20 at 1970-01-02T00:00:00Z, or with") == true)
     }
 

@@ -31,6 +31,7 @@ import Testing
 
     @Test func anAnnouncedStopNeedsNoWaitUnlessTheOwnerWasJustSeenRunning() {
         #expect(HeartbeatWatch(beat(1, interval: .zero), at: .origin).hasOwnerStopped)
+        #expect(!HeartbeatWatch(beat(1, interval: .zero), at: .origin, silenceMin: .seconds(5)).hasOwnerStopped)
         var watch = HeartbeatWatch(beat(1), at: .origin)
         for second in 1...5 { watch.see(beat(2, interval: .zero), at: .origin + .seconds(second)) }
         #expect(!watch.hasOwnerStopped, "it may be restarting")

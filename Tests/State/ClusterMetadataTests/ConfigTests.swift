@@ -185,8 +185,6 @@ struct ConfigTests {
     @Test func aDestinationKeepsToRawValuesOrToRows() {
         var image = Self.imageWithTopic(["seaweedmq.topic": "kafka/a"])
         let (envelope, other) = (set("seaweedmq.format", "envelope"), set("seaweedmq.topic", "kafka/b"))
-        #expect(alter(&image, envelope, other) == .invalidConfig, "older nodes would publish raw values")
-        image.replay(.raiseFeatureLevel(.publishingPositions))
         #expect(alter(&image, envelope) == .invalidConfig)
         #expect(alter(&image, envelope, other) == nil)
         #expect(alter(&image, set("seaweedmq.format", "columns")) == nil)
@@ -194,9 +192,9 @@ struct ConfigTests {
     }
 
     @Test func aNewPublicationOutsideTheGatewaysNamespaceGetsTheEnvelopeAndAnExistingOneKeepsItsFormat() {
-        var image = Self.imageWithTopic(["seaweedmq.topic": "shop/a"])
+        var image = Self.imageWithTopic()
         var format: String? { image.topics["a"]?.configs["seaweedmq.format"] }
-        #expect(format == "envelope")
+        #expect(alter(&image, set("seaweedmq.topic", "shop/a")) == nil && format == "envelope")
         // As release 0.8.0 has stored it.
         let id = image.topics["a"]?.id ?? .zero
         image.replay(.setTopicConfigs(topic: id, [ConfigUpdate(name: "seaweedmq.format", value: nil)]))

@@ -18,6 +18,10 @@ import Testing
         for command in window + record.registration(in: image) { image.replay(command) }
     }
 
+    private mutating func repair(at time: Int64) {
+        for command in image.rollbackDeadlineRepair(of: .seconds(86_400), at: WallTime(milliseconds: time)) { image.replay(command) }
+    }
+
     private mutating func level(at time: Int64?) -> Int16 {
         let now = time.map { WallTime(milliseconds: $0) }
         for command in image.featureLevelRaise(toAtLeast: new.lowerBound, at: now, isFirstStart: false) { image.replay(command) }
@@ -40,6 +44,16 @@ import Testing
         for features in [old, new, old] { register(1, features) }
         register(1, new, at: 7 * Self.day)
         #expect(level(at: 8 * Self.day - 1) == 19 && level(at: 8 * Self.day) == 20)
+    }
+
+    @Test(arguments: [-400, 400] as [Int64])
+    mutating func aWrongClockOfTheLastNodeNeitherEndsNorProlongsTheDay(days: Int64) {
+        for id in Int32(1)...2 { register(id, old) }
+        register(1, new)
+        repair(at: 5 * Self.day)
+        register(2, new, at: (5 + days) * Self.day)
+        repair(at: 5 * Self.day)
+        #expect(level(at: 6 * Self.day - 1) == 19 && level(at: 6 * Self.day) == 20)
     }
 
     @Test mutating func replacingTheNodesIsAnUpgradeToo() {

@@ -10,6 +10,7 @@ struct PlanTests {
         var image = MetadataImage()
         for id in nodes { image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: UInt64(id), rack: nil, endpoints: []))) }
         image.replay(.placeShards(ShardPlacement(count: 4, replicas: coordinators.map { NodeID($0) })))
+        if let placement = image.nextTransactionShards { image.replay(.placeTransactionShards(placement)) }
         return image
     }
 

@@ -11,6 +11,8 @@ import Testing
     private static let bytesMax = 1 << 20
     private let coordinator = TestCoordinator(bytesMax: bytesMax)
 
+    init() { coordinator.metadata.ensure(["t"]) }
+
     private var bytes: Int { coordinator.logic.state.memory.shard.bytes }
 
     private func member(of group: String, user: String = "mallory", metadata: Int = 2) -> TestMember {

@@ -14,7 +14,6 @@ struct ShareGroupTests {
 
     private init(bytesMax: Int) {
         host = TestCoordinator(bytesMax: bytesMax)
-        host.featureLevel = .shareGroups
         host.metadata.create("t", partitions: 3)
     }
 

@@ -8,7 +8,7 @@ import Testing
 
 /// No turn does work in proportion to the idle ids.
 struct AccumulatedIDTests {
-    private let host = TestTransactions(level: FeatureLevel(10))
+    private let host = TestTransactions()
     private let slice = NameCursor.stepsPerTurn
     private static let idBytes = 512 + 7
 

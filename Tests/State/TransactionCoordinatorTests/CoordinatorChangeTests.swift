@@ -5,9 +5,9 @@ import Testing
 
 @testable import TransactionCoordinator
 
-/// From feature level 10 on, the log has every participant of an open transaction, so a new coordinator knows as much as the previous one.
+/// The log has every participant of an open transaction, so a new coordinator knows as much as the previous one.
 @Suite struct CoordinatorChangeTests {
-    private let host = TestTransactions(level: FeatureLevel(10))
+    private let host = TestTransactions()
 
     private func producer(_ epoch: Int16) -> ProducerIdentity { ProducerIdentity(id: 1001, epoch: epoch) }
 
@@ -60,21 +60,21 @@ import Testing
         #expect(host.phase() == .aborting)
     }
 
-    @Test(arguments: [true, false]) func participantsCarriedOverBeforeTheUpgradeGetTheirMarkers(changesLeader: Bool) {
-        host.level = FeatureLevel(9)
+    /// The old release has let them join the second transaction without a record.
+    @Test func participantsCarriedOverBeforeTheUpgradeGetTheirMarkers() {
+        host.carriesOver = true
         commitFirst()
-        #expect(host.join(producer(1), [5000, 5001]) == .none && host.phase() == .committed, "nothing is logged")
-        host.level = FeatureLevel(10)
-        if changesLeader { host.changeLeader() }
+        host.carriesOver = false
+        host.changeLeader()
         #expect(host.end(producer(1), commits: true, raisesEpoch: true) == .success(producer(2)))
         #expect(host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)] && host.told.last?.serial == 2)
         #expect(host.committed.transactions["t"]?.carried == [])
     }
 
     @Test func theFirstTransactionAfterTheUpgradeIsLogged() {
-        host.level = FeatureLevel(9)
+        host.carriesOver = true
         commitFirst()
-        host.level = FeatureLevel(10)
+        host.carriesOver = false
         #expect(host.join(producer(1), [5000]) == .none && host.phase() == .ongoing)
     }
 }

@@ -24,16 +24,15 @@ final class TestTransactions {
     private(set) var doubted: [DoubtfulTransaction] = []
     /// Whether a participant has records of one; nil: it does not answer.
     var hasRecords: (DoubtfulTransaction, RaftGroupID) -> Bool? = { _, _ in false }
-    /// The cluster's feature level.
-    var level: FeatureLevel
+    /// Logs each outcome as feature level 9 did, which carries its participants over to the next transaction. A new leader then reads it.
+    var carriesOver = false
+    private var level: FeatureLevel { carriesOver ? FeatureLevel.carriedParticipants.lowerBound : FeatureLevel.known.lowerBound }
     /// The wall clock at the origin of ``now``, in milliseconds.
     var wallOrigin: Int64 = 1_700_000_000_000
 
-    /// - Parameter level: the cluster's.
-    init(level: FeatureLevel = FeatureLevel.known.lowerBound, bytesMax: Int = .max) {
+    init(bytesMax: Int = .max) {
         logic = Transactions(
             settings: TransactionSettings(), producerIDs: producerIDs, memory: ShardMemory(bytesMax: bytesMax))
-        self.level = level
         logic.lead(committed, at: now, in: Cluster())
     }
 
@@ -47,13 +46,21 @@ final class TestTransactions {
             return changeLeader()
         }
         var audit = InvariantAudit()
-        for record in decision.records {
+        var isRewritten = false
+        for var record in decision.records {
             TransactionInvariants.check(record, on: committed, &audit)
+            if carriesOver, case .ending(let commits, let endedAs, let producer, let former, _) = record.change {
+                let all = committed.transactions[record.name]?.participants.sorted() ?? []
+                let change = TransactionRecord.Change.ending(
+                    commits: commits, endedAs: endedAs, producer: producer, former: former, participants: all)
+                record = TransactionRecord(record.name, at: record.at, change)
+                isRewritten = true
+            }
             committed.replay(read(record))
         }
         if committed.transactions.count < 20 { TransactionInvariants.check(logic, &audit) }
         #expect(audit.violations.isEmpty)
-        #expect(committed == logic.image, "the pending image is what the log says")
+        #expect(isRewritten || committed == logic.image, "the pending image is what the log says")
         let before = doubted.count
         for effect in decision.effects {
             switch effect {
@@ -62,6 +69,7 @@ final class TestTransactions {
             }
         }
         for answer in decision.answers { answer() }
+        if isRewritten { return changeLeader() }
         for doubtful in doubted[before...] {
             for participant in doubtful.participants {
                 guard let isOpen = hasRecords(doubtful, participant) else { continue }

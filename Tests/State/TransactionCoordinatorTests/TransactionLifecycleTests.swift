@@ -10,7 +10,7 @@ import Testing
 @Suite struct TransactionLifecycleTests {
     @Test(.slow, arguments: 1...90 as ClosedRange<UInt64>) func everyParticipantHearsOneOutcome(seed: UInt64) {
         var random = SeededRandom(seed: seed)
-        let host = TestTransactions(level: seed.isMultiple(of: 3) ? .transactions : FeatureLevel.carriedParticipants.lowerBound)
+        let host = TestTransactions()
         let names = ["a", "b"]
         var clients = (0..<4).map { (name: names[$0 % 2], producer: ProducerIdentity?.none, joined: Set<UInt64>(), raisesEpoch: $0 < 2) }
         host.hasRecords = { doubtful, participant in
@@ -21,7 +21,7 @@ import Testing
         /// What a client was told to be committed: the participants of it, by name and serial.
         var acknowledged: [String: [UInt64: Set<UInt64>]] = [:]
         for step in 0..<1500 {
-            if seed > 60, step == 500 { host.level = FeatureLevel.carriedParticipants.upperBound }
+            host.carriesOver = seed > 60 && step < 500
             let index = Int.random(in: clients.indices, using: &random)
             let client = clients[index]
             switch Int.random(in: 0..<16, using: &random) {

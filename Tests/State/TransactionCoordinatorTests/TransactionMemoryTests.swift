@@ -7,7 +7,7 @@ import Testing
 
 /// A shard that may keep 64 KiB.
 @Suite struct TransactionMemoryTests {
-    private let host = TestTransactions(level: FeatureLevel(10), bytesMax: 64 << 10)
+    private let host = TestTransactions(bytesMax: 64 << 10)
 
     private func initialize(_ name: String, by user: String) -> ProducerResult? {
         host.ask { $0.initialize(name, timeoutMilliseconds: 60_000, as: nil, by: user, reply: $1, &$2) }

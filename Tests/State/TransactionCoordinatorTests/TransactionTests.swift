@@ -73,25 +73,6 @@ import Testing
         #expect(host.phase() == .committed)
     }
 
-    /// The next transaction of a newer client need not wait until a record of it is committed, nor until everybody has written the last
-    /// outcome.
-    @Test func participantsOfTheLastTransactionJoinTheNext() {
-        _ = host.initialize()
-        #expect(host.join(producer(0), [5000, 7]) == .none)
-        #expect(host.end(producer(0), commits: true, raisesEpoch: true) == .success(producer(1)))
-        let before = host.committed
-        #expect(host.join(producer(1), [5000]) == .none && host.committed == before, "nothing is logged")
-        #expect(host.join(producer(1), [5001]) == .unknownServerError, "somebody else waits for the outcome")
-        #expect(host.end(producer(1), commits: true, raisesEpoch: true) == nil, "so does the end")
-        host.write()
-        #expect(host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)] && host.told.last?.serial == 2)
-        host.write()
-        #expect(host.phase() == .committed)
-        #expect(host.end(producer(2), commits: true, raisesEpoch: true) == .failure(.invalidTxnState), "without a transaction")
-        // Who got nothing in the last one is no longer expected.
-        #expect(host.join(producer(2), [7]) == .none && host.phase() == .ongoing)
-    }
-
     @Test func withTheSameEpochConsecutiveTransactionsAreIndistinguishable() {
         _ = host.initialize()
         _ = host.join(producer(0), [5000])
@@ -102,11 +83,12 @@ import Testing
     }
 
     @Test(arguments: [true, false]) func aNewLeaderDiscoversWhetherATransactionHasBegun(hasBegun: Bool) {
+        host.carriesOver = true
         _ = host.initialize(timeout: 500)
         _ = host.join(producer(0), [5000, 7])
         _ = host.end(producer(0), commits: true, raisesEpoch: true)
         host.write()
-        if hasBegun { #expect(host.join(producer(1), [5000]) == .none) }
+        host.carriesOver = false
         host.changeLeader()
         host.hasRecords = { _, participant in participant == RaftGroupID(5000) ? nil : false }
         host.advance(.seconds(5))
@@ -120,11 +102,12 @@ import Testing
     }
 
     @Test func aTransactionBegunUnderAnotherLeaderIsCommittedEverywhere() {
+        host.carriesOver = true
         _ = host.initialize()
         _ = host.join(producer(0), [5000, 7])
         _ = host.end(producer(0), commits: true, raisesEpoch: true)
         host.write()
-        _ = host.join(producer(1), [5000, 5001])
+        _ = host.join(producer(1), [5001])
         host.changeLeader()
         #expect(host.end(producer(1), commits: true, raisesEpoch: true) == .success(producer(2)))
         #expect(host.told.last?.participants == [RaftGroupID(7), RaftGroupID(5000), RaftGroupID(5001)])

@@ -6,7 +6,7 @@ import Testing
 
 /// The shard continues from an older copy of its log, so running producers may have any epoch.
 @Suite struct UncleanElectionTests {
-    private let host = TestTransactions(level: .fencingAfterRecovery)
+    private let host = TestTransactions()
 
     private func recover() throws {
         let record = try #require(TransactionsImage.recordOfUncleanElection(at: WallTime(milliseconds: 5)))
@@ -62,22 +62,21 @@ import Testing
     }
 
     @Test func carriedOverParticipantsGetTheAbortMarker() throws {
-        host.level = FeatureLevel.carriedParticipants.lowerBound
+        host.carriesOver = true
         let next = try #require(host.end(try begin(), commits: true, raisesEpoch: true)).get()
         host.write()
-        #expect(host.join(next, [5000, 5001]) == .none)
-        host.level = .fencingAfterRecovery
+        #expect(host.join(next, [5001]) == .none)
+        host.carriesOver = false
         #expect(try pending(next) == [5000, 5001])
         try recover()
         #expect(host.told.last?.commits == false && host.told.last?.participants == [RaftGroupID(5000), RaftGroupID(5001)])
     }
 
     @Test func aTransactionWithOnlyCarriedOverParticipantsIsAborted() throws {
-        host.level = FeatureLevel.carriedParticipants.lowerBound
-        let next = try #require(host.end(try begin(), commits: true, raisesEpoch: true)).get()
+        host.carriesOver = true
+        _ = try #require(host.end(try begin(), commits: true, raisesEpoch: true)).get()
         host.write()
-        #expect(host.join(next, [5000]) == .none)
-        host.level = .fencingAfterRecovery
+        host.carriesOver = false
         try recover()
         #expect(host.told.last?.commits == false && host.told.last?.participants == [RaftGroupID(5000)])
     }

@@ -15,7 +15,7 @@ public struct JournalLimits: Sendable {
     /// Bytes written per sync. The rest waits for the next sync; control entries go first. Setting: tuning.
     public var syncBytesMax = 16 << 20
     /// Bytes that one partition must have in a sync to bypass the journal. They are then written once, but their file needs a sync of its
-    /// own. Raise it for disks with few operations per second. Setting: tuning.
+    /// own. Raise it for disks with few operations per second. Setting: operational.
     public var bypassBytesMin = 64 << 10
     /// Bytes of one Raft group's live entries that may be re-appended to free an old segment. A group with more waits for its checkpoint.
     /// Setting: tuning.

@@ -7,13 +7,16 @@ struct OwnerCheck {
     /// Only a greater age proves anything, because two machines' clocks may differ. S3 rejects requests beyond this difference.
     private static let clockErrorMax: Duration = .seconds(900)
 
+    /// How long an owner that has announced its stop gets to come back, as it does in a restart.
+    private static let restartTimeMax: Duration = .seconds(5)
+
     private let owner: ArchiveOwner
     private let advice: String
     private let context: RestoreContext
     private var watch: HeartbeatWatch
 
     /// - Parameter advice: what to do instead of `--take-over`.
-    /// - Returns: nil if the owner stopped long ago, or has announced its stop.
+    /// - Returns: nil if the owner stopped long ago.
     /// - Throws: if the owner may be running, and watching it cannot tell.
     init?(of owner: ArchiveOwner, advice: String, _ context: RestoreContext) throws {
         let heartbeat = try OwnerHeartbeat.read(ownerEpoch: owner.epoch, in: context.store)
@@ -24,12 +27,11 @@ struct OwnerCheck {
         self.owner = owner
         self.advice = advice
         self.context = context
-        watch = HeartbeatWatch(heartbeat, at: context.clock.now)
+        watch = HeartbeatWatch(heartbeat, at: context.clock.now, silenceMin: Self.restartTimeMax)
         let oldest = context.clock.wallTime.milliseconds - (Self.clockErrorMax + watch.silence).milliseconds
         guard let lastWrite, lastWrite.milliseconds > oldest else { return nil }
         // Release 0.3.0 wrote no heartbeat.
         guard heartbeat != nil else { throw refusal("has written to it recently and may be running") }
-        if watch.hasOwnerStopped { return nil }
         context.report(
             "checking for \(watch.silence.components.seconds) s that the archive's owner, cluster \(owner.clusterID), has stopped")
     }

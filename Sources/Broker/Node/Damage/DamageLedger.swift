@@ -21,6 +21,7 @@ final class DamageLedger: CoreService {
     private static let interval: Duration = .milliseconds(500)
 
     private let context: CoreContext
+    private let opener: ReplicaOpener
     private let repairs: SegmentRepairs
     private let disputes: ReplicaDisputes
     private let watch: JobWatch
@@ -32,8 +33,9 @@ final class DamageLedger: CoreService {
     private var hasLoggedFailure = false
 
     /// Blocks.
-    init(_ context: CoreContext, repairs: SegmentRepairs, disputes: ReplicaDisputes) throws(StartError) {
+    init(_ context: CoreContext, opener: ReplicaOpener, repairs: SegmentRepairs, disputes: ReplicaDisputes) throws(StartError) {
         self.context = context
+        self.opener = opener
         self.repairs = repairs
         self.disputes = disputes
         watch = context.environment.watchStateFile()
@@ -55,13 +57,13 @@ final class DamageLedger: CoreService {
         guard let due = next, due <= now else { return next }
         next = now + Self.interval
         // A replica that is closed has left the node, or has a problem of its own.
-        if context.hasCaughtUp { unverified.removeAll { context.engine.partition($0.group) == nil } }
+        if context.hasCaughtUp, !opener.hasPostponed { unverified.removeAll { context.engine.partition($0.group) == nil } }
         reportUnverified()
         if let entry = unverified.first(where: isVerifiable) { verify(entry) } else { store() }
         return next
     }
 
-    /// A comparison needs the cluster's feature level, and the records that the journal replays.
+    /// A comparison needs the current metadata, and the records that the journal replays.
     private func isVerifiable(_ entry: Entry) -> Bool {
         guard let partition = context.engine.partition(entry.group) else { return false }
         return !entry.isDisputed || context.hasCaughtUp && partition.highWatermark >= entry.offsets.lowerBound

@@ -16,6 +16,8 @@ package final class PeerEventRouter: PeerEvents {
         var strangers: Set<NodeID> = []
         /// The feature levels that peers announced before the node ran.
         var levels: [VoterID: FeatureLevel] = [:]
+        /// The highest level that each peer supports, for those that have greeted since this was last taken.
+        var supported: [NodeID: FeatureLevel] = [:]
     }
 
     private let state: Mutex<State>
@@ -37,6 +39,17 @@ package final class PeerEventRouter: PeerEvents {
     /// Nodes that belong to another cluster.
     package var strangers: [NodeID] { state.withLock { $0.strangers.sorted() } }
 
+    /// Whether a peer has said that the cluster is at this level or higher.
+    package func hasHeard(of level: FeatureLevel) -> Bool { state.withLock { $0.levels.values.contains { $0 >= level } } }
+
+    /// The peers that do not support this level and have greeted since the previous call.
+    package func takePeers(below level: FeatureLevel) -> [NodeID] {
+        state.withLock { state in
+            defer { state.supported = [:] }
+            return state.supported.filter { $0.value < level }.keys.sorted()
+        }
+    }
+
     /// Routes all events to the node from now on.
     package func open(_ node: Node) {
         let present = state.withLock { state in
@@ -48,9 +61,12 @@ package final class PeerEventRouter: PeerEvents {
         for voter in present { node.introduced(voter) }
     }
 
-    package func announced(_ level: FeatureLevel, by peer: VoterID) {
+    package func announced(_ levels: PeerFeatures, by peer: VoterID) {
         state.withLock { state in
-            if let node = state.node { node.announced(level, by: peer) } else { state.levels[peer] = level }
+            if let node = state.node { return node.announced(levels.level, by: peer) }
+            state.levels[peer] = levels.level
+            state.supported[peer.node] = levels.newest
+            state.tried.insert(peer.node)
         }
     }
 

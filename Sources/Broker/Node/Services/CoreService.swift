@@ -106,10 +106,12 @@ package struct CoreContext {
         for member in members { node.peers.learnIfUnknown(member.node, host: member.endpoint.host, port: Int(member.endpoint.port)) }
     }
 
-    /// The commands with which this node, as the controller, raises the feature level now.
+    /// The commands with which this node, as the controller, raises the feature level now, or repairs the time at which it will.
     func featureLevelRaise(in image: MetadataImage) -> [MetadataCommand] {
-        image.featureLevelRaise(
-            toAtLeast: configuration.features.lowerBound, at: environment.clock.confirmedWallTime, isFirstStart: !hadEarlierLife)
+        let now = environment.clock.confirmedWallTime
+        let raise = image.featureLevelRaise(toAtLeast: configuration.features.lowerBound, at: now, isFirstStart: !hadEarlierLife)
+        guard raise.isEmpty, let now else { return raise }
+        return image.rollbackDeadlineRepair(of: configuration.limits.metadata.rollbackWindow, at: now)
     }
 
     /// Whether the metadata has reached a level at which this node serves. Until then, the node opens nothing else.

@@ -33,7 +33,7 @@ final class LeftoverCleaner: CoreService {
     func turn(at now: Instant) -> Instant? {
         guard case .waiting(let due) = state else { return moved.turn(context, unopened: unopened, at: now) }
         guard now >= due else { return due }
-        guard context.isRegistered else {
+        guard context.isRegistered, context.hasSupportedLevel(context.gateway.metadata) else {
             let next = now + LogRetention.roundInterval
             state = .waiting(until: next)
             return next

@@ -308,8 +308,8 @@ package struct ArchiveFlushCall: PeerCall {
     }
 }
 
-/// Requests whether a node knows that no copy of its cluster was writing to the archive when the cluster started. Only for nodes that
-/// support `FeatureLevel.soleOwnerCalls`.
+/// Requests whether a node knows that no copy of its cluster was writing to the archive when the cluster started. Release 0.8.0 does not
+/// know the call.
 package struct SoleOwnerCall: PeerCall {
     package static let kind: UInt8 = 181
     package typealias Response = Bool

@@ -156,8 +156,8 @@ struct FindingCode {
     /// A share group would repeat or skip records if it moved with its start offsets. It blocks a planned promotion. Remedy: Follow the
     /// advice in the message, or accept that with `martlet mirror move-group`.
     static let queueUnfinished = Self("queue-unfinished", .warning)
-    /// Some groups may lack their settings here: the source does not list those that have never run, or a node here is too old. Remedy:
-    /// Allow the link's user DescribeConfigs on the source cluster and its groups, or finish the upgrade.
+    /// Some groups may lack their settings here: the source does not list those that have never run. Remedy: Allow the link's user
+    /// DescribeConfigs on the source cluster and its groups.
     static let groupSettingsHidden = Self("group-settings-hidden", .warning)
     /// A group's offsets or settings are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the
     /// reported cause, accept it with `martlet mirror move-group`, or run `martlet mirror update --exclude-groups`.
@@ -189,8 +189,8 @@ struct FindingCode {
     static let recentTransaction = Self("recent-transaction", .blocker)
     /// Transactional producers have written to a topic. Remedy: Stop them before the promotion, and start them on this cluster after it.
     static let transactionalProducer = Self("transactional-producer", .warning)
-    /// The source's transactional ids are not copied, so Flink cannot restore an exactly-once sink here. That needs Kafka 3.0 and feature
-    /// level 15. It blocks a planned promotion if the source hides the ids. Remedy: Allow the link's user Describe on all transactional
+    /// The source's transactional ids are not copied, so Flink cannot restore an exactly-once sink here. That needs Kafka 3.0.
+    /// It blocks a planned promotion if the source hides the ids. Remedy: Allow the link's user Describe on all transactional
     /// ids, or remove the reported cause and repeat the promotion.
     static let transactionsNotCopied = Self("transactions-not-copied", .warning)
     /// Producers still write directly to the source. It is a warning with `--ignore-clients`. Remedy: Point them at this cluster.

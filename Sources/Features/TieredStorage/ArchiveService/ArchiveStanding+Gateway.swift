@@ -7,6 +7,8 @@ package import KafkaMessages
 package import TieredStorage
 
 extension ArchiveStanding: SharedPart, ArchiveFlushing {
+    package var isUnconfirmed: Bool { if case .unconfirmed? = store?.standing { true } else { false } }
+
     package func flush(_ id: Int64) -> (waiting: Int, failing: Int) {
         let progress = flushes.request(id)
         return (progress.waiting, progress.failing)

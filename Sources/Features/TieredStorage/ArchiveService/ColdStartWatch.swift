@@ -60,10 +60,11 @@ final class ColdStartWatch: CoreService {
                 guard let self else { return }
                 asked.remove(peer)
                 // A controller of release 0.8.0 writes to the archive without waiting, so this node's waiting would protect nothing.
-                if isSoleOwner ?? !knowsCall(peer) { store.noteSoleOwner() }
+                if isSoleOwner ?? (!knowsCall(peer) && context.liveCluster.living.contains(peer)) { store.noteSoleOwner() }
             }
         }
     }
 
-    private func knowsCall(_ peer: NodeID) -> Bool { context.gateway.metadata.nodes[peer]?.features.contains(.soleOwnerCalls) ?? true }
+    /// Release 0.8.0 supports all levels from the first. A node's highest level does not tell, because `feature-level-max` lowers it.
+    private func knowsCall(_ peer: NodeID) -> Bool { context.gateway.metadata.nodes[peer]?.features.lowerBound != .first }
 }

@@ -11,7 +11,7 @@ extension Metric {
         .gauge, "martlet_peer_up", "peer", help: "Whether another node of the cluster is reachable (1) or unresponsive (0).")
     static let peerRoundTrip = Metric(
         .gauge, "martlet_peer_round_trip_seconds", "peer",
-        help: "The shortest of the last two round trips to another node. From feature level 18.")
+        help: "The shortest of the last two round trips to another node.")
     static let forwardingStalled = Metric(
         .gauge, "martlet_forwarding_stalled", "peer",
         help: "1 while another node is reachable, but does not respond to the requests that a single-address listener forwards to it.")

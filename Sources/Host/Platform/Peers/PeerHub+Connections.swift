@@ -159,7 +159,7 @@ extension PeerHub {
         let distrust: String? = socket.channel.flatMap { self.objection?(node, $0) }
         let objection: String? = greeting.objection(of: own, versions: versions, features: features) ?? distrust
         if distrust == nil, node != own.voter.node, own.cluster != 0, greeting.introduction.cluster == own.cluster {
-            events?.announced(greeting.levels.level, by: greeting.introduction.voter)
+            events?.announced(greeting.levels, by: greeting.introduction.voter)
         }
         if let dialled = socket.dialled {
             if dialled.address.node == node, greeting.introduction.objection(of: own) != nil { events?.estranged(from: node) }

@@ -35,7 +35,7 @@ package struct MirrorAdminClient {
 
     private static func reply(in response: ManageLinksReply?) throws(KafkaClientError) -> MirrorReply {
         guard let response else {
-            throw .invalid("this cluster has no mirrors: --bootstrap must name the cluster that copies, which needs Martlet 0.4.0 or later")
+            throw .invalid("this cluster has no mirrors: --bootstrap must name the Martlet cluster that copies")
         }
         do {
             return try MirrorReply.decodeValue(response.mirrorReply)

@@ -6,7 +6,7 @@ package struct RecoveryTarget {
     /// Set if the metadata has lost its majority.
     package var lost: RecoveryProbe?
 
-    /// Set if the command has no known address of the node that can serve it. A node of an earlier release does not report one.
+    /// Set if the command has no known address of the node that can serve it.
     package var advice: String? {
         guard let lost, lost.address == nil, let survivor = lost.survivor else { return nil }
         return "the address of node \(survivor) is not known: run this against node \(survivor), by giving its address to --bootstrap"

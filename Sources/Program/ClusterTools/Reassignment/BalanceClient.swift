@@ -91,7 +91,7 @@ package struct BalanceClient {
         -> BalanceClusterReply
     {
         if let reply = try await sendIfServed(action, fill) { return reply }
-        throw KafkaClientError.invalid("balancing needs Martlet 0.6.0 or later on all nodes. Until then, use `martlet topics reassign`")
+        throw KafkaClientError.invalid("this server does not balance its partitions: use `martlet topics reassign`")
     }
 
     private func sendIfServed(_ action: BalanceCluster.Action, _ fill: (inout BalanceCluster) -> Void) async throws -> BalanceClusterReply?

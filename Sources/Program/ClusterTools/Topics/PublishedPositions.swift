@@ -118,7 +118,7 @@ package struct PublishedPositions {
             if let missing = indices.first(where: { found[$0] == nil }) {
                 let detail =
                     id == 0
-                    ? "no leader reports its position; nodes of Martlet 0.4.0 and earlier do not"
+                    ? "no leader reports its position"
                     : "no leader has applied the reset yet; run the command again"
                 throw .refused(.leaderNotAvailable, about: "partition \(topic)-\(missing)", detail: detail)
             }

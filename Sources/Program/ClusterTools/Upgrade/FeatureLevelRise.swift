@@ -33,7 +33,9 @@ struct FeatureLevels: Equatable, Sendable {
     /// When the level rises; nil if it is the highest.
     var outlook: String? {
         guard highest > current else { return nil }
-        guard behind.isEmpty else { return "\(highest) when these nodes are upgraded: \(UpgradeRun.list(behind))" }
+        guard behind.isEmpty else {
+            return "it rises to \(highest) after these nodes are upgraded and run without feature-level-max: \(UpgradeRun.list(behind))"
+        }
         guard let risesAt else { return "it is about to rise to \(highest), which ends the possibility of a rollback" }
         return "it rises to \(highest) at \(risesAt.text("%FT%TZ")), or with `martlet cluster upgrade --finalize`. "
             + "Until then the nodes can be rolled back"

@@ -10,6 +10,8 @@ package struct UpgradeFile {
         /// How nodes are restarted, with the placeholders still in it.
         var command: String
         package var progress = UpgradeProgress()
+        /// The nodes' releases when the upgrade began; nil until then.
+        var releases: [Int32: String]?
 
         package init(clusterID: String?, command: String) {
             self.clusterID = clusterID
@@ -27,7 +29,10 @@ package struct UpgradeFile {
                     "the state file belongs to another cluster, \(earlier.clusterID ?? "-"): choose a different file with --state-file")
             }
             // A different command may install a different release, so all nodes must then be restarted again.
-            if earlier.command == command, !fromStart { progress.done = earlier.progress.done }
+            if earlier.command == command, !fromStart {
+                progress.done = earlier.progress.done
+                releases = earlier.releases
+            }
             guard let turn = earlier.progress.turn, all.contains(turn.node) else { return }
             guard chosen.contains(turn.node) else {
                 throw .invalid("an earlier upgrade has left node \(turn.node) unfinished: add --node \(turn.node)")

@@ -10,7 +10,7 @@ struct UpgradeOutcome {
     /// cluster degraded. After only some nodes, the settings are expected to differ.
     let isSuccess: Bool
 
-    /// - Parameter before: the releases when this run began.
+    /// - Parameter before: the releases when the upgrade began.
     init(restarted: [Int32], _ observation: UpgradeObservation, before: [Int32: String] = [:]) {
         let nodes = "restarted nodes \(UpgradeRun.list(restarted))"
         let problems = observation.problems.map { (text: "\($0.text) [\($0.kind)]", remedy: $0.remedy) }
@@ -33,12 +33,14 @@ struct UpgradeOutcome {
     }
 
     /// The restarted nodes that lack the wanted release. That is the one to which a node has changed, which in a rollback is the older.
-    /// If none has changed, it is the newest in the cluster.
+    /// If none has changed, it is the newest in the cluster, unless all restarted nodes have that one: then it is another.
     private static func leftBehind(among restarted: [Int32], _ releases: [Int32: String], before: [Int32: String]) -> [Int32] {
         let changed = restarted.filter { before[$0] != nil && before[$0] != releases[$0] }.compactMap { releases[$0] }
         let candidates = changed.isEmpty ? Array(releases.values) : changed
         let wanted = candidates.max { $0.compare($1, options: .numeric) == .orderedAscending }
-        return restarted.filter { releases[$0] != nil && releases[$0] != wanted }.sorted()
+        let known = restarted.filter { releases[$0] != nil }.sorted()
+        let behind = known.filter { releases[$0] != wanted }
+        return behind.isEmpty && changed.isEmpty && Set(releases.values).count > 1 ? known : behind
     }
 
     private static func describe(_ releases: [Int32: String], before: [Int32: String]) -> [String] {

@@ -49,7 +49,9 @@ package struct UpgradeRun {
 
     /// - Returns: false if the upgrade stopped early, or left the cluster degraded.
     package mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
-        let before = await watch.look().releases
+        let current = await watch.look().releases
+        let before = current.merging(entry.releases ?? [:]) { _, earlier in earlier }
+        entry.releases = before
         let observation: UpgradeObservation
         do {
             try file.append(entry)

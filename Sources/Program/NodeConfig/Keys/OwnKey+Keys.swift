@@ -157,8 +157,8 @@ extension OwnKey {
     )
     package static let featureLevelMax = Self(
         "feature-level-max", .int("level"), [.shared], standard: "the newest that this release supports",
-        allowed: "a number, not below the cluster's current level",
-        "Keeps the cluster's feature level at or below this value, so that nodes can be downgraded to an older release.")
+        allowed: "19 or more, and not below the cluster's current level",
+        "Keeps the cluster's feature level at or below this value, so that nodes can be rolled back to the last release.")
     package static let ephemeral = Self(
         "ephemeral", .flag, standard: "false", allowed: "true or false",
         "For tests: keep the data in unnamed temporary files, which vanish when the node stops or is killed.")

@@ -11,8 +11,6 @@ import TransportSecurity
 struct AddressCheck {
     let node: Node
     let addresses: [ClientAddress]
-    /// The SASL and single-address listeners. Releases up to 0.6.0 cannot probe them, and would report them as wrong.
-    private let needNewPeer: Set<String>
 
     /// The delay before each attempt. DNS names and published ports take a moment to become available.
     private static let pause: Duration = .seconds(3)
@@ -27,7 +25,6 @@ struct AddressCheck {
         self.node = node
         let shared = Set(BrokerConfigs.singleAddressListeners.value(in: options.node.settings).map { $0.uppercased() })
         self.addresses = Self.probed(among: addresses, shared: shared)
-        needNewPeer = shared.union(options.listeners.filter { $0.login != nil }.map(\.name))
     }
 
     /// - Parameter shared: the single-address listeners. Any node may respond there, which would hide that all direct addresses are wrong.
@@ -140,10 +137,8 @@ struct AddressCheck {
 
     /// An operator may have corrected the addresses since the start.
     private func verdict(of peer: NodeID) async -> AddressVerdict? {
-        let nodes = node.gateway.metadata.current.nodes
-        let record = nodes[node.configuration.id]
-        let isNewPeer = nodes[peer].map { $0.features.upperBound >= .memberAddresses } ?? false
-        let current = addresses.filter { isNewPeer || !needNewPeer.contains($0.endpoint.listener) }.map {
+        let record = node.gateway.metadata.current.nodes[node.configuration.id]
+        let current = addresses.map {
             ClientAddress(record?.endpoint(listener: $0.endpoint.listener) ?? $0.endpoint, speaksTLS: $0.speaksTLS)
         }
         return await ask(peer, toTry: current).flatMap { AddressVerdict(current, $0, by: peer) }

@@ -46,10 +46,11 @@ package struct HeartbeatWatch: Sendable {
     /// How long the heartbeat must stay the same.
     package private(set) var silence: Duration
 
-    package init(_ first: OwnerHeartbeat?, at now: Instant) {
+    /// - Parameter silenceMin: the wait after an announced stop.
+    package init(_ first: OwnerHeartbeat?, at now: Instant, silenceMin: Duration = .zero) {
         seen = [first]
         lastRead = now
-        silence = first?.silence ?? .zero
+        silence = first?.interval == .zero ? silenceMin : first?.silence ?? .zero
     }
 
     /// How many new heartbeats have appeared, up to ``changesMax``.

@@ -66,9 +66,6 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
         text.utf8.allSatisfy { ($0 | 0x20 >= 0x61 && $0 | 0x20 <= 0x7A) || ($0 >= 0x30 && $0 <= 0x39) || others.utf8.contains($0) }
     }
 
-    /// Whether the text has more than the id and the epoch, which is all that release 0.2.0 understands.
-    package var hasOptions: Bool { self != ArchiveOrigin(topicID: topicID, epoch: epoch) }
-
     package func end(ofPartition index: Int32) -> Int64? { ends.indices.contains(Int(index)) ? ends[Int(index)] : nil }
 
     package var description: String {

@@ -6,6 +6,7 @@ extension MetadataImage {
     /// The metadata keeps the ``rollbackDeadline`` like a setting of a node that cannot exist, which the last release stores and ignores.
     private static let deadlineHolder = NodeID(-3)
     private static let deadlineName = "rollback-deadline"
+    private static let deadlineSlack: Duration = .seconds(3600)
 
     /// Until when the level stays although all nodes support a higher one; nil if no node was ever upgraded.
     package var rollbackDeadline: WallTime? {
@@ -22,8 +23,22 @@ extension MetadataImage {
         guard window > .zero, isChanged, nodes.values.contains(where: { $0.features.upperBound < newest && !$0.isPlaceholder }) else {
             return []
         }
-        let deadline = max(now.milliseconds + window.milliseconds, rollbackDeadline?.milliseconds ?? .min)
-        return [.setBrokerConfigs(node: Self.deadlineHolder, [ConfigUpdate(name: Self.deadlineName, value: "\(deadline)")])]
+        return [Self.setRollbackDeadline(to: max(now.milliseconds + window.milliseconds, rollbackDeadline?.milliseconds ?? .min))]
+    }
+
+    /// What the controller logs so that the deadline does not depend on the clock of a node that has just started. It shortens a deadline
+    /// that is too far ahead, and renews it while the releases differ.
+    /// - Parameter now: the cluster's confirmed time.
+    package func rollbackDeadlineRepair(of window: Duration, at now: WallTime) -> [MetadataCommand] {
+        guard let deadline = rollbackDeadline, nodes.values.contains(where: { $0.features.upperBound > featureLevel }) else { return [] }
+        let wanted = now.milliseconds + window.milliseconds
+        let slack = Self.deadlineSlack.milliseconds
+        let isWrong = deadline.milliseconds > wanted + slack || nextFeatureLevel == nil && deadline.milliseconds < wanted - slack
+        return isWrong ? [Self.setRollbackDeadline(to: wanted)] : []
+    }
+
+    private static func setRollbackDeadline(to milliseconds: Int64) -> MetadataCommand {
+        .setBrokerConfigs(node: deadlineHolder, [ConfigUpdate(name: deadlineName, value: "\(milliseconds)")])
     }
 
     /// The ``nextFeatureLevel``, unless a rollback must still be possible.
@@ -34,7 +49,7 @@ extension MetadataImage {
     }
 
     /// Raises the feature level to the due one, and in any case to the lowest at which the controller's release serves. That step waits
-    /// for no other node, because one may be gone for good, and nodes of an older release do not connect to this one.
+    /// for no other node, because one may be gone for good. The host has waited for the running nodes of an older release to stop.
     ///
     /// A new cluster leaves the first level, and so does one of release 0.1.0. The controller of that one has restarted with its data.
     /// - Parameter isFirstStart: whether the controller has started with an empty data directory.

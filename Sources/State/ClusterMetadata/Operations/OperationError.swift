@@ -24,7 +24,6 @@ package struct OperationError: Error, Hashable, Sendable {
         /// The principal is not the token's owner, requester or renewer.
         case foreignToken
         case expiredToken
-        /// The cluster's feature level is too low.
         /// `delete.topic.enable` is false.
         case deletionDisabled
         /// The topic has `deletion.protection.enable`.

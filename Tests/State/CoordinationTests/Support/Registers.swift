@@ -16,6 +16,9 @@ final class Registers: CoordinatorLogic {
 
         init() {}
 
+        /// Only an image that was decoded knows its level.
+        static func == (a: Image, b: Image) -> Bool { a.values == b.values && a.times == b.times }
+
         mutating func replay(_ record: Record) {
             values[record.name] = record.value
             times[record.name] = record.time

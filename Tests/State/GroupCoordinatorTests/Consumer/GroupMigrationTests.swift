@@ -47,7 +47,6 @@ struct GroupMigrationTests {
     }
 
     @Test(arguments: [true, false]) func anUpgradeRemembersWhoHasHungUpOnAHeldHeartbeat(hangsUp: Bool) {
-        coordinator.featureLevel = .impatientMembers
         let classic = classicOwner(in: coordinator)
         #expect(classic.heartbeat(holdFor: .seconds(2)).isOpen)
         if hangsUp { classic.client.connection = ConnectionID(core: 0, serial: 99) }

@@ -57,7 +57,9 @@ import Testing
 
     @Test func aCommit() throws {
         for partitions: Int32 in [1, 5] {
-            let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1))
+            let metadata = TestMetadata()
+            metadata.ensure(["orders.payments.accepted-v2"])
+            let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1)) { metadata.catalog }
             var committed = Self.image()
             logic.lead(committed, at: Instant(nanoseconds: 0), in: TestCluster())
             let requests = (0..<min(Self.groups, 1000)).map { Self.commit($0, partitions: partitions) }

@@ -51,7 +51,6 @@ import Testing
     private var loggedHangUps: [GroupRecord] { coordinator.log.filter { if case .holdAbandoned = $0.change { true } else { false } } }
 
     @Test func noLaterCoordinatorHoldsAClassicMemberThatHasHungUp() throws {
-        coordinator.featureLevel = .impatientMembers
         let members = classicMembers()
         hangUp(members[0])
         for _ in 0..<3 {
@@ -69,7 +68,6 @@ import Testing
     }
 
     @Test(arguments: [true, false]) func noLaterCoordinatorHoldsAConsumerThatHasTimedOut(keepsConnection: Bool) {
-        coordinator.featureLevel = .impatientMembers
         let member = coordinator.stableConsumers("a", traits: .toleratesShortIntervals)[0]
         #expect(member.send().isOpen)
         if keepsConnection { member.client.hasRepeatedHeartbeat = true } else { member.reconnect() }
@@ -84,15 +82,6 @@ import Testing
 
         coordinator.advance(.seconds(600))
         #expect(coordinator.committed.impatient == ImpatientMembers(), "the member has expired")
-    }
-
-    @Test func aHangUpIsLoggedOnlyOnceAllNodesCanReadIt() {
-        coordinator.featureLevel = FeatureLevel.impatientMembers.previous
-        let member = classicMembers()[0]
-        hangUp(member)
-        #expect(loggedHangUps.isEmpty)
-        coordinator.featureLevel = .impatientMembers
-        #expect(!isHeld(member) && loggedHangUps.count == 1)
     }
 
     @Test func aCloseBetweenHoldsChangesNothing() {

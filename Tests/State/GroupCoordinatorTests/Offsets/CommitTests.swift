@@ -94,7 +94,7 @@ struct CommitTests {
         #expect(try commit(3, "a", instance: "unheard of") == [.unknownMemberId])
         #expect(host.log.isEmpty)
         #expect(try commit(3, "a") == [phase == .completing ? .rebalanceInProgress : .none])
-        #expect(host.log.count == (phase == .completing ? 0 : 1))
+        #expect(host.log.isEmpty == (phase == .completing))
     }
 
     /// As in Kafka: while a rebalance is prepared, the generation's number is all that a member needs.

@@ -161,7 +161,8 @@ struct ExpiryTests {
         }
         #expect(turns >= 10)
         #expect(host.committed.groups.isEmpty)
-        #expect(host.log.dropFirst(before).map(\.group) == host.log.dropFirst(before).map(\.group).sorted())
+        let order = host.log.dropFirst(before).filter(\.removesOffsets).map(\.group)
+        #expect(order == order.sorted())
         #expect(host.differences == 0)
     }
 

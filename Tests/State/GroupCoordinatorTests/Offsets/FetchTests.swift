@@ -93,6 +93,7 @@ struct DeleteOffsetsTests {
     }
 }
 
+/// Stored offsets that have no topic id.
 struct TopicsDeletedTests {
     @Test func offsetsGoWithTheirTopicInAllGroups() throws {
         let host = OffsetsHost(.withMember(of: "live"))
@@ -100,11 +101,12 @@ struct TopicsDeletedTests {
         try host.commit("b", [("t", 3, 1)])
         try host.commit("c", [("v", 0, 1)])
         try host.commit("live", [("t", 0, 9)], generation: 3, member: "a")
+        try host.forgetTopicIDs()
         let before = host.log.count
         try host.topicsDeleted(["t", "v", "never heard of"])
         #expect(try host.offsets("a") == ["u-0: 2"])
         for group in ["b", "c", "live"] { #expect(try host.offsets(group).isEmpty) }
-        #expect(host.log.dropFirst(before).map(\.group) == ["a", "b", "c", "live"])
+        #expect(host.log.dropFirst(before).filter(\.removesOffsets).map(\.group) == ["a", "b", "c", "live"])
         #expect(host.committed.groups.names == ["a", "b", "c", "live"])
         #expect(host.differences == 0)
     }
@@ -114,6 +116,7 @@ struct TopicsDeletedTests {
         limits.offsetsRemovedMax = 10
         let host = OffsetsHost(limits: limits)
         for group in 0..<5 { try host.commit("g\(group)", (0..<7).map { ("t", Int32($0), 1) }) }
+        try host.forgetTopicIDs()
         let before = host.log.count
         try host.topicsDeleted(["t"])
         func removed() -> Int {
@@ -134,7 +137,8 @@ struct TopicsDeletedTests {
         let host = OffsetsHost()
         try host.commit("a", [("t", 0, 1), ("u", 0, 2), ("v", 0, 3)])
         try host.commit("b", [("u", 1, 3)])
-        try host.changeLeader()
+        try host.forgetTopicIDs()
+        host.metadata.change { ($0.topics["t"], $0.topics["v"]) = (nil, nil) }
         host.cluster.topics = ["u"]
         try host.advance(.seconds(601))
         // Perhaps it is only this node that does not know them yet: the controller says which are gone, whatever the time of day.
@@ -156,6 +160,7 @@ struct TopicsDeletedTests {
         limits.offsetsRemovedMax = 1
         let host = OffsetsHost(limits: limits)
         try host.commit("g", [("t", 0, 1), ("t", 1, 1)])
+        try host.forgetTopicIDs()
         try host.topicsDeleted(["t"])
         #expect(try host.offsets("g") == ["t-1: 1"])
         host.skip(.milliseconds(1))
@@ -166,6 +171,8 @@ struct TopicsDeletedTests {
 }
 
 extension GroupRecord {
+    var removesOffsets: Bool { if case .offsetsRemoved = change { true } else { false } }
+
     static func commit(_ group: String, _ topic: String, partition: Int32 = 0, at time: WallTime, expiresAt: WallTime? = nil) -> GroupRecord
     {
         let offset = CommittedOffset(offset: 1, leaderEpoch: -1, metadata: "", committedAt: time, expiresAt: expiresAt)

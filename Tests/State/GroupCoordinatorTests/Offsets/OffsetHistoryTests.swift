@@ -8,15 +8,12 @@ import Testing
 @testable import GroupCoordinator
 
 extension OffsetsHost {
-    /// A host at the feature level of the offset history.
     static func withHistory(_ image: GroupsImage = GroupsImage(), memoryMax: Int = .max, _ change: (inout GroupLimits) -> Void = { _ in })
         -> OffsetsHost
     {
         var limits = GroupLimits()
         change(&limits)
-        let host = OffsetsHost(image, limits: limits, memoryMax: memoryMax)
-        host.featureLevel = .offsetHistory
-        return host
+        return OffsetsHost(image, limits: limits, memoryMax: memoryMax)
     }
 
     func historyResponse(_ group: String = "g") throws -> OffsetFetchResponse.OffsetFetchResponseGroup {
@@ -78,7 +75,8 @@ struct OffsetHistoryTests {
         try host.commit("g", [("t", 0, 1), ("t", 1, 2), ("u", 0, 3)])
         try host.commit("g", [("v", 0, 4)], version: 2, retention: 1000)
         #expect(try host.deleteOffsets("g", [("t", [0, 0])]) == [.none, .none, .none])
-        try host.topicsDeleted(["u"])
+        host.metadata.change { $0.topics["u"] = nil }
+        try host.changeLeader()
         try host.advance(.seconds(601))
         #expect(try host.deleteGroup("g") == .none)
         try host.changeLeader()
@@ -109,6 +107,7 @@ struct OffsetHistoryTests {
         let host = OffsetsHost.withHistory(.withMember())
         for topic in ["t", "u"] { host.metadata.create(topic, partitions: 1) }
         try host.commit("g", [("t", 0, 5000), ("u", 0, 7)], generation: 3, member: "a")
+        try host.forgetTopicIDs()
         try host.advance(.seconds(55))
         try host.topicsDeleted(["u"])
         host.metadata.create("t", partitions: 1)
@@ -271,19 +270,6 @@ struct OffsetHistoryTests {
         try host.reset(Array(repeating: 3, count: 500), connection: 2)
         #expect(try host.history() == ["forwardReset -1>5", "reset incomplete"])
         host.expectConsistentHistory()
-    }
-
-    @Test func nothingIsLoggedBelowTheFeatureLevelAndIdleGroupsAreSampledAfterTheUpgrade() throws {
-        let host = OffsetsHost()
-        host.featureLevel = FeatureLevel.offsetHistory.previous
-        try host.reset([5], connection: 1)
-        try host.reset([3], connection: 2)
-        try host.advance(.seconds(1000))
-        #expect(host.log.count == 2)
-        #expect(try host.historyResponse().historyRetentionMs == -1)
-        host.featureLevel = .offsetHistory
-        try host.advance(.seconds(700))
-        #expect(try host.history() == ["sample 3"])
     }
 
     @Test func turningTheHistoryOffDropsIt() throws {

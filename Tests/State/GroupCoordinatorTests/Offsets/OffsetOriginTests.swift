@@ -11,7 +11,6 @@ import Testing
     private let host = OffsetsHost()
 
     init() {
-        host.featureLevel = .offsetTopicIDs
         for topic in ["t", "u"] { host.metadata.create(topic, partitions: 40) }
     }
 
@@ -60,11 +59,9 @@ import Testing
     }
 
     @Test func offsetsFromBeforeTheUpgradeGetTheirTopicIDWithoutACommit() throws {
-        host.featureLevel = FeatureLevel.offsetTopicIDs.previous
         try host.commit("g", [("t", 0, 100)])
-        try host.advance(.seconds(601))
+        try host.forgetTopicIDs()
         #expect(host.committed.featureLevel < .offsetTopicIDs)
-        host.featureLevel = .offsetTopicIDs
         try host.advance(.seconds(601))
         let file = OffsetFile(group: "g", offsets: try #require(host.committed.groups["g"]).offsets)
         let id = try #require(host.metadata.catalog.topics["t"]).id

@@ -25,6 +25,7 @@ import Testing
                 }
             ]
         }
+        host.metadata.ensure(["t"])
         try host.perform {
             $0.offsets.commit(
                 request, version: version, in: GroupTransaction(producerID: producer, number: number), from: Self.client,
@@ -95,7 +96,6 @@ import Testing
     }
 
     @Test(arguments: [true, false]) func theOffsetWrittenLastWinsWhicheverMarkerComesFirst(changesLeader: Bool) throws {
-        host.featureLevel = FeatureLevel(10)
         _ = try commit(5, in: 1, by: 8)
         _ = try commit(10, in: 1, by: 7)
         if changesLeader { try host.changeLeader() }
@@ -107,7 +107,6 @@ import Testing
 
     /// The model is Kafka's rule: a commit applies an offset only if it was written after the one that the group has.
     @Test(arguments: 1...20 as ClosedRange<UInt64>) func overlappingTransactionsFollowTheOrderOfWrites(seed: UInt64) throws {
-        host.featureLevel = FeatureLevel(10)
         var random = SeededRandom(seed: seed)
         var (pending, numbers, expected): ([Int64: Int64], [Int64: UInt64], Int64) = ([:], [:], -1)
         // Each write uses its step as the offset, so the largest offset is the latest write.
@@ -132,15 +131,7 @@ import Testing
         #expect(host.differences == 0)
     }
 
-    @Test func olderNodesGetNoRecordThatTheyCannotRead() throws {
-        host.featureLevel = FeatureLevel(9)
-        _ = try commit(5, in: 1, by: 8)
-        _ = try commit(10, in: 1, by: 7)
-        #expect(host.log.count == 2 && host.committed.featureLevel == FeatureLevel.transactions)
-    }
-
     @Test(arguments: [false, true]) func transactionalOffsetsEndWithTheirTopic(isPending: Bool) throws {
-        host.featureLevel = .offsetTopicIDs
         host.metadata.create("t", partitions: 1)
         #expect(try commit(5, in: 1) == ErrorCode.none)
         if !isPending { try end(1, commits: true) }

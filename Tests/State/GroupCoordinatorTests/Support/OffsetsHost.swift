@@ -19,18 +19,17 @@ final class OffsetsHost {
     private(set) var confirmsLeadership = false
     private(set) var immediateEffects: [GroupEffect] = []
     var cluster = TestCluster()
-    /// It has no topics at first. The offset history reads their ids.
+    /// It has no topics at first. A commit creates its own.
     let metadata: TestMetadata
     /// The client that commits.
     var client = OffsetsHost.client
-    /// The cluster's feature level.
-    var featureLevel = FeatureLevel.known.lowerBound
     /// Turn it off for a shard that a new leader cannot count in one turn.
     var checksCounts = true
     private var checksMemory: Bool { checksCounts && log.count < 200 }
     private var wallOrigin: Int64 = 1_790_000_000_000
     /// Steps after which the images differed: a fault that tests look for.
     private(set) var differences = 0
+    private let firstImage: GroupsImage
     private let limits: GroupLimits
     private var settings: GroupSettings
     private var random: SeededRandom
@@ -43,6 +42,7 @@ final class OffsetsHost {
         self.limits = limits
         let metadata = TestMetadata()
         self.metadata = metadata
+        firstImage = image
         committed = image
         random = SeededRandom(seed: seed)
         groups = ConsumerGroups(
@@ -54,7 +54,7 @@ final class OffsetsHost {
     var wallTime: WallTime { WallTime(milliseconds: wallOrigin + now.nanoseconds / 1_000_000) }
 
     func perform(_ operation: (ConsumerGroups, inout GroupDecision) -> Void) throws {
-        var decision = GroupDecision(now: now, wallTime: wallTime, featureLevel: featureLevel)
+        var decision = GroupDecision(now: now, wallTime: wallTime, featureLevel: FeatureLevel.known.lowerBound)
         operation(groups, &decision)
         confirmsLeadership = decision.confirmsLeadership
         immediateEffects += decision.immediateEffects
@@ -100,6 +100,16 @@ final class OffsetsHost {
         groups.lead(try GroupsImage(encoded: committed.encoded), at: now, in: TestCluster())
     }
 
+    /// Starts again from the log that a release without topic ids in its offsets would have written.
+    func forgetTopicIDs() throws {
+        committed = firstImage
+        for record in log {
+            if case .offsetOrigin = record.change { continue }
+            committed.replay(record)
+        }
+        try changeLeader()
+    }
+
     func change(_ change: (inout GroupSettings) -> Void) {
         change(&settings)
         groups.settings = settings
@@ -129,6 +139,7 @@ final class OffsetsHost {
             request.topics[request.topics.count - 1].partitions.append(committed)
         }
         change(&request)
+        metadata.ensure(offsets.map(\.topic))
         var response: OffsetCommitResponse?
         try perform { $0.offsets.commit(request, version: version, from: client, reply: { response = try? $0.get() }, &$1) }
         return try #require(response).topics.flatMap { $0.partitions.map(\.errorCode) }

@@ -51,6 +51,11 @@ final class TestMetadata {
         catalog.version += 1
     }
 
+    /// Creates those of the topics that do not exist. A coordinator takes no offsets for others.
+    func ensure(_ names: [String]) {
+        for name in names where catalog.topics[name] == nil { create(name, partitions: 1) }
+    }
+
     /// Creates the topic with a new id.
     func create(_ name: String, partitions: Int32) {
         change { $0.topics[name] = AssignedTopic(id: KafkaUUID(high: $0.version, low: 7), name: name, partitionCount: partitions) }
@@ -157,7 +162,6 @@ extension TestCoordinator {
         -> TestCoordinator
     {
         let coordinator = TestCoordinator(limits: limits, bytesMax: bytesMax)
-        coordinator.featureLevel = .consumerProtocol
         coordinator.metadata.create("t", partitions: partitions)
         return coordinator
     }
@@ -187,6 +191,7 @@ extension TestCoordinator {
         ]
         let response = Answer<OffsetCommitResponse>()
         let client = GroupClient(connection: ConnectionID(core: 3, serial: 1), clientID: "committer", host: "/127.0.0.1")
+        metadata.ensure(request.topics.map(\.name))
         perform { $0.offsets.commit(request, version: version, from: client, reply: response.reply, &$1) }
         return response.value?.topics.first?.partitions.first?.errorCode
     }

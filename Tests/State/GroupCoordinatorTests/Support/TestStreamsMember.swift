@@ -120,7 +120,6 @@ extension TestCoordinator {
     /// A coordinator with streams groups, in a cluster with the topics of both topologies.
     static func forStreams(partitions: Int32 = 4, standbys: Int = 0, bytesMax: Int = .max) -> TestCoordinator {
         let coordinator = TestCoordinator.withTopic(partitions: partitions, bytesMax: bytesMax)
-        coordinator.featureLevel = .streamsGroups
         for topic in ["regrouped", "changes"] { coordinator.metadata.create(topic, partitions: partitions) }
         coordinator.metadata.change { $0.standbys = standbys }
         return coordinator

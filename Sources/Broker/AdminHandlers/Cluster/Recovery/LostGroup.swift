@@ -102,7 +102,7 @@ struct LostGroup {
 
     private func isAbsent(_ node: NodeID) -> Bool { !present.contains(node) && !wasRemoved(node) }
 
-    /// Whether the member's node still has its disk, but has not opened the assigned replica yet. Older releases send no report then.
+    /// Whether the member's node still has its disk, but has not opened the assigned replica yet.
     private func isOpening(_ member: VoterID) -> Bool {
         running.contains(member) && places.contains(member.node) && !reports.contains { $0.member.node == member.node }
     }

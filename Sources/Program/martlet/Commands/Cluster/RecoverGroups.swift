@@ -112,10 +112,10 @@ struct RecoverGroups: AsyncParsableCommand {
             Console.note("if the lost disks cannot return, add --accept-loss: what has no replica left then restarts empty")
         }
         if places.contains(where: { $0.isRecovered && $0.isTransactionCoordinator }) {
-            Console.note("restart all transactional producers: from feature level 10 on, they are fenced and their transactions aborted")
+            Console.note("restart all transactional producers: they are fenced and their transactions aborted")
         } else if places.contains(where: \.isRecovered) {
             Console.note(
-                "restart the transactional producers: from feature level 11 on, their transactions in these partitions are aborted")
+                "restart the transactional producers: their transactions in these partitions are aborted")
         } else if !places.isEmpty {
             Console.note("stop all transactional producers before you recover: their open transactions may have lost records")
         }

@@ -107,13 +107,7 @@ struct RemoveNode: AsyncParsableCommand {
     private func markLeaving(_ node: Int32, _ client: KafkaClient) async throws {
         let leaving = ConfigChange(key: NodeState.setting, value: NodeState.leaving.rawValue)
         guard allowLowerFaultTolerance else { return try await client.alterNodeConfigs(node, [leaving]) }
-        do throws(KafkaClientError) {
-            try await client.alterNodeConfigs(node, [leaving, ConfigChange(key: NodeRemoval.consentSetting, value: "true")])
-        } catch {
-            // An earlier release does not know the setting, and needs no consent.
-            guard error.code == .invalidConfig else { throw error }
-            try await client.alterNodeConfigs(node, [leaving])
-        }
+        try await client.alterNodeConfigs(node, [leaving, ConfigChange(key: NodeRemoval.consentSetting, value: "true")])
     }
 
     /// The controller refuses until the coordinators and the metadata have moved too.

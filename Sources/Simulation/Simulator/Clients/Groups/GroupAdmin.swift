@@ -22,12 +22,18 @@ final class GroupAdmin: SimulatedClient {
     private var nextOffset: Int64 = 0
     private var operationsLeft: Int
     private var isRequesting = false
+    /// Whether another node may have passed the latest request on to the coordinator, and so have repeated it.
+    private var isRelayed = false
     private var finishing = false
     private var hasExpired = false
     private var expiryTries = 0
     private var expiryBegunAt: Int64 = 0
+    /// The cluster's time at the last commit, in milliseconds.
+    private var committedAt: Int64 = 0
 
     private static let expiryPatience: Int64 = 4_000_000_000
+    /// A run ends before an offset with a longer lag expires. In milliseconds.
+    private static let lagAwaitedMax: Int64 = 10_000
 
     /// Adds the admins of the profile, each with an ``OffsetHistorian`` if the profile has them.
     static func add(to world: SimulatedWorld) {
@@ -59,8 +65,6 @@ final class GroupAdmin: SimulatedClient {
         links.step(world, mayHangUp: !finishing)
         guard !isRequesting, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
-        // Java gets no relay, which could repeat a deletion and then find no group.
-        link.introduce(as: "apache-kafka-java", version: "4.3.0", world)
         if finishing { return expire(link, world) }
         guard operationsLeft > 0 else { return }
         operationsLeft -= 1
@@ -85,8 +89,10 @@ final class GroupAdmin: SimulatedClient {
         _ settle: @escaping (Message.Response, ErrorCode, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         isRequesting = true
+        let direct = links.electionAsCoordinator(of: link, world)
         link.ask(request, versions, world) { [unowned self] (response, world) throws(SimulationFailure) in
             isRequesting = false
+            isRelayed = direct == nil || direct != links.electionAsCoordinator(of: link, world)
             let reported = response.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
             guard let response, !reported.isOfCoordinator, reported != .unknownTopicOrPartition else {
                 links.forgetCoordinator()
@@ -94,6 +100,8 @@ final class GroupAdmin: SimulatedClient {
                 return
             }
             try settle(response, reported, world)
+            // An earlier attempt of the relay may still be on its way.
+            if changes, isRelayed, !finishing { abandon() }
         }
     }
 
@@ -122,6 +130,7 @@ final class GroupAdmin: SimulatedClient {
             guard code == .none else { throw failure("a commit is answered \(code)") }
             known = .committed(offset)
             expiryBegunAt = world.queue.now
+            committedAt = link.peer.flatMap { world.nodes[$0.node].alive?.environment.clock.wallTime.milliseconds } ?? committedAt
         }
     }
 
@@ -133,6 +142,7 @@ final class GroupAdmin: SimulatedClient {
             switch (code, known) {
             case (.none, .committed), (.none, .bare): world.saw(.groupDeleted)
             case (.groupIdNotFound, .missing), (.groupIdNotFound, .bare): break
+            case (.groupIdNotFound, .committed) where isRelayed: break
             default: throw failure("its deletion is answered \(code)")
             }
             known = .missing
@@ -151,6 +161,7 @@ final class GroupAdmin: SimulatedClient {
             switch (code, known) {
             case (.none, .committed), (.none, .bare): known = .bare
             case (.groupIdNotFound, .missing), (.groupIdNotFound, .bare): known = .missing
+            case (.groupIdNotFound, .committed) where isRelayed: known = .missing
             default: throw failure("its offset's deletion is answered \(code)")
             }
         }
@@ -203,12 +214,15 @@ final class GroupAdmin: SimulatedClient {
 
     private func expire(_ link: ClientLink, _ world: SimulatedWorld) {
         guard !hasExpired else { return }
-        if expiryTries > 0, case .committed = known, world.queue.now < expiryBegunAt + Self.expiryPatience { return fetch(link, world) }
+        if expiryTries > 0, case .committed = known {
+            // A clock that was behind has shown the commit's time before, so the offset is rightly kept for that much longer.
+            let lag = world.nodes.compactMap { $0.alive?.environment.clock.corrections.lag(at: committedAt) }.max() ?? 0
+            let deadline = expiryBegunAt + Self.expiryPatience + min(lag, Self.lagAwaitedMax) * 1_000_000
+            if world.queue.now < deadline { return fetch(link, world) }
+            if lag > Self.lagAwaitedMax { return hasExpired = true }
+        }
         // Retry: a new coordinator's clock may differ, but a commit that it accepts itself expires by its own clock.
         guard expiryTries < 4 else {
-            // A clock that was behind has shown this time before, so the offset is rightly kept for longer.
-            let clocks = world.nodes.compactMap { $0.alive?.environment.clock }
-            if clocks.contains(where: { $0.corrections.lag(at: $0.wallTime.milliseconds) > 0 }) { return hasExpired = true }
             return world.check { () throws(SimulationFailure) in throw failure("an offset kept for 100 ms never expires") }
         }
         expiryTries += 1

@@ -72,6 +72,15 @@ final class GroupLinks {
         return (1..<nodes).lazy.compactMap { [self] in cluster.link(to: (coordinator + $0) % nodes, world) }.first
     }
 
+    /// The number of the latest election of the group's shard, if the link's node has won it and still leads. Any other node relays.
+    func electionAsCoordinator(of link: ClientLink, _ world: SimulatedWorld) -> Int? {
+        guard let peer = link.peer, world.lives(peer), let alive = world.nodes[peer.node].alive,
+            let shard = alive.node.gateway.metadata.current.shards?.group(for: group),
+            alive.cores.contains(where: { $0.replication.isLed(shard) })
+        else { return nil }
+        return world.committed(shard).electionCount
+    }
+
     private func find(_ world: SimulatedWorld) {
         guard !isRequesting, world.queue.now >= requestedAt + Self.askPause,
             let link = cluster.link(to: Int.random(in: 0..<nodes, using: &random), world)

@@ -62,8 +62,6 @@ final class OffsetHistorian: SimulatedClient {
         links.step(world, mayHangUp: !finishing)
         guard !isRequesting, !finishing, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
-        // Java gets no relay, which could repeat a deletion and then find no group.
-        link.introduce(as: "apache-kafka-java", version: "4.3.0", world)
         operationsLeft -= 1
         if events.isEmpty { return reset(link, world) }
         switch isAnchored ? Int.random(in: 0..<10, using: &random) : 9 {
@@ -92,9 +90,13 @@ final class OffsetHistorian: SimulatedClient {
         code: @escaping (Message.Response) -> ErrorCode?
     ) {
         isRequesting = true
-        link.ask(request, versions, world) { [unowned self] (response, _) throws(SimulationFailure) in
+        let direct = links.electionAsCoordinator(of: link, world)
+        link.ask(request, versions, world) { [unowned self] (response, world) throws(SimulationFailure) in
             isRequesting = false
             let code = response.map { code($0) ?? .unknownServerError } ?? .requestTimedOut
+            // A relay may have repeated the request. The repetition of a deletion finds no group, and an earlier attempt may yet arrive.
+            let isRelayed = direct == nil || direct != links.electionAsCoordinator(of: link, world)
+            if isRelayed, code == .none || code == .groupIdNotFound && event.new < 0 { return abandon() }
             if code == .none { return events.append(event) }
             guard code.isOfCoordinator || code == .unknownTopicOrPartition else { throw failure("\(Message.apiKey) gets \(code)") }
             links.forgetCoordinator()

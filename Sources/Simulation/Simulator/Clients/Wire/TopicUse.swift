@@ -64,21 +64,40 @@ struct TopicUse {
             $0.topics = [fetchTopic]
         }
         let requestedAt = world.queue.now
+        let election = reachableElection(link, world)
         link.ask(request, 13...17, world) { (response, world) throws(SimulationFailure) in
             let result = response?.responses.first?.partitions.first
             guard let result, result.errorCode == .none else { return done(world, result?.errorCode) }
             let reached = try model.read(result.records?.buffer ?? ByteBuffer(), from: offset, below: result.highWatermark)
             if reached >= end || mayBeBehind(since: requestedAt, world) { return done(world, result.errorCode) }
+            // Behind a single address, a follower stands in for a leader that is being elected, or that it cannot reach.
+            let hasReachedLeader =
+                election != nil && election == reachableElection(link, world) && world.queue.now - requestedAt < Self.forwardingTimeMax
+            if reached == offset, world.profile.hasSingleAddress, !hasReachedLeader { return done(world, result.errorCode) }
             guard reached > offset else { throw topic.failure("is read up to \(reached), but \(end) was acknowledged") }
             fetch(from: reached, upTo: end, link, world, done)
             link.flush(world)
         }
     }
 
-    /// Whether a replica that serves reads without a majority may have responded, or a follower behind a single address. Either can lack
-    /// acknowledged records.
+    /// A forwarded read that takes longer may have been given up.
+    private static let forwardingTimeMax: Int64 = 400_000_000
+
+    /// The number of the partition's latest election, if its winner still leads and the link's node knows and reaches that leader.
+    private func reachableElection(_ link: ClientLink, _ world: SimulatedWorld) -> Int? {
+        guard let peer = link.peer, world.lives(peer), let entry = world.nodes[peer.node].alive?.node.gateway,
+            let record = entry.metadata.current.topics[topic.name], record.id == id, partition < record.partitions.count
+        else { return nil }
+        let group = record.partitions[Int(partition)].group
+        let log = world.committed(group)
+        guard let leader = entry.liveCluster.leader(of: group)?.node, leader == log.lastLeader, !entry.liveCluster.isLost(leader),
+            world.nodes[leader.linkIndex].alive?.cores.contains(where: { $0.replication.isLed(group) }) == true
+        else { return nil }
+        return log.electionCount
+    }
+
+    /// Whether a replica that serves reads without a majority may have responded. It can lack acknowledged records.
     private func mayBeBehind(since requestedAt: Int64, _ world: SimulatedWorld) -> Bool {
-        if world.profile.hasSingleAddress { return true }
         let images = world.nodes.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.gateway.controller?.image }
         return images.contains { image in
             guard let record = image.topics[topic.name], record.id == id, partition < record.partitions.count else { return false }

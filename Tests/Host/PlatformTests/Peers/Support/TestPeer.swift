@@ -93,7 +93,7 @@ final class TestPeer: PeerEvents {
 
     func unreachable(_ peer: NodeID, isRefused: Bool) { heard.value.withLock { $0.refusals[peer] = isRefused } }
 
-    func announced(_ level: FeatureLevel, by peer: VoterID) { heard.value.withLock { $0.levels[peer.node] = level } }
+    func announced(_ levels: PeerFeatures, by peer: VoterID) { heard.value.withLock { $0.levels[peer.node] = levels.level } }
     func rejected(_ stranger: PeerIntroduction) {}
     func estranged(from peer: NodeID) { heard.value.withLock { $0.estranged.append(peer) } }
 

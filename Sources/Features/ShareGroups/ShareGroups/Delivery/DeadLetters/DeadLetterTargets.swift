@@ -68,7 +68,7 @@ struct DeadLetterTargets {
         return nil
     }
 
-    /// One step of the search for a batch that may have been written. Nodes of older releases only recognize the producers that they know.
+    /// One step of the search for a batch that may have been written.
     func search(
         for write: DeadLetterWrite, in topic: TopicRecord, from start: Int64, done: @escaping (Result<DeadLetterFinding, Obstacle>) -> Void
     ) {
