@@ -10,7 +10,7 @@ import Testing
     }
 
     private static func greeting(
-        _ node: Int32, to: Int32 = 1, versions: ClosedRange<Int16> = 1...1, cluster: UInt64 = 0
+        _ node: Int32, to: Int32 = 1, versions: ClosedRange<Int16> = PeerMessage.versions, cluster: UInt64 = 0
     ) -> PeerGreeting {
         PeerGreeting(versions: versions, lane: .control, link: 5, to: NodeID(to), introduction: introduction(node, cluster: cluster))
     }
@@ -115,17 +115,17 @@ import Testing
 
     @Test func anIncompatiblePeerGetsTheReason() throws {
         let own = Self.introduction(1, cluster: 10)
-        #expect(Self.greeting(2).objection(of: own, versions: 1...1) == nil)
-        #expect(Self.greeting(2, cluster: 10).objection(of: own, versions: 1...1) == nil)
+        #expect(Self.greeting(2).objection(of: own) == nil)
+        #expect(Self.greeting(2, cluster: 10).objection(of: own) == nil)
         #expect(
-            Self.greeting(2, cluster: 11).objection(of: own, versions: 1...1)
+            Self.greeting(2, cluster: 11).objection(of: own)
                 == "node 2 belongs to cluster b, but node 1 belongs to cluster a")
-        #expect(Self.greeting(2, to: 3).objection(of: own, versions: 1...1) == "node 2 expected node 3 at the address of node 1")
-        #expect(Self.greeting(1, cluster: 10).objection(of: own, versions: 1...1) == "node 1 has connected to itself")
-        #expect(Self.greeting(-2).objection(of: own, versions: 1...1) == "-2 is not a valid node id")
+        #expect(Self.greeting(2, to: 3).objection(of: own) == "node 2 expected node 3 at the address of node 1")
+        #expect(Self.greeting(1, cluster: 10).objection(of: own) == "node 1 has connected to itself")
+        #expect(Self.greeting(-2).objection(of: own) == "-2 is not a valid node id")
         var twin = Self.greeting(1)
         twin.introduction.voter.directory = 0
-        #expect(twin.objection(of: own, versions: 1...1) == "two nodes have the id 1")
+        #expect(twin.objection(of: own) == "two nodes have the id 1")
         let versions = try #require(Self.greeting(2, versions: 3...4).objection(of: own, versions: 1...2))
         #expect(versions.contains("versions 3 to 4") && versions.contains("versions 1 to 2"))
     }

@@ -114,7 +114,8 @@ final class CommittedLog {
         switch command {
         case .deleteTopic(let id): deletedGroups.formUnion(image.topic(id: id)?.partitions.map(\.group) ?? [])
         case .mirror(let change): if let old = change.replacement(in: image)?.old { deletedGroups.insert(old) }
-        case .raiseFeatureLevel(let level):
+        // The step to the lowest known level waits for no node.
+        case .raiseFeatureLevel(let level) where level > FeatureLevel.known.lowerBound:
             if let node = image.nodesInOrder.first(where: { !$0.features.contains(level) }) {
                 throw SimulationFailure(.safety, "feature level \(level) is in force, and node \(node.id) knows \(node.features)")
             }

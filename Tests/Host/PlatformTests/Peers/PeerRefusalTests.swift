@@ -32,7 +32,7 @@ import Testing
         try await expectRefusal("expected node 3 at the address of node 1", dialling: 3)
     }
     @Test func aVersionThatIsNotKnownIsRefused() async throws {
-        try await expectRefusal("upgrade one release at a time", versions: 90...91)
+        try await expectRefusal("supports versions 90 to 91 of the peer protocol", versions: 90...91)
     }
 
     @Test func aFeatureLevelThatIsNotKnownIsRefused() async throws {
