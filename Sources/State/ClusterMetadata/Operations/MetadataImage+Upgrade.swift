@@ -56,7 +56,7 @@ extension MetadataImage {
     package func featureLevelRaise(toAtLeast lowest: FeatureLevel, at now: WallTime?, isFirstStart: Bool) -> [MetadataCommand] {
         let level = max(lowest, dueFeatureLevel(at: now) ?? lowest)
         guard level > featureLevel else { return [] }
-        let isNew = featureLevel == .first && (isFirstStart || nextGroup == .firstPartition)
+        let isNew = featureLevel == .first && level >= .balancing && (isFirstStart || nextGroup == .firstPartition)
         return [.raiseFeatureLevel(level)] + (isNew ? [.placement(.healByDefault)] : [])
     }
 }
