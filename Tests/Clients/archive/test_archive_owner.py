@@ -165,7 +165,8 @@ def test_a_mistaken_restore_can_be_repeated(store: FaultyStore, new_node: Callab
     hidden = sorted(objects(endpoint, "test/topics/"))[1]
     content = bucket.get_object(Bucket="records", Key=hidden)["Body"].read()
     bucket.delete_object(Bucket="records", Key=hidden)
-    new = archiving_node(new_node, endpoint, SLOW)
+    # The objects must stay because they are inherited, not because their topic was deleted recently.
+    new = archiving_node(new_node, endpoint, {**SLOW, "limits.archive.keep-replaced-ms": "1"})
     assert "must be below" in restore(new, endpoint, "--owner-epoch", "1", status=1)
     restore(new, endpoint, "--accept-loss")
     assert records_in(new, "t") == 1

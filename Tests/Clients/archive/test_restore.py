@@ -123,7 +123,7 @@ def test_an_exactly_once_application_and_a_queue_continue_after_a_restore(new_cl
 
 def test_a_restore_brings_back_the_whole_cluster_and_retention_deletes_nothing(new_node: NewNode, real_store: s3.RealStore) -> None:
     endpoint, long_ago = real_store.endpoint, int(time.time() - 300 * 86400) * 1000
-    lost = archiving_node(new_node, endpoint, {**CONFIG, **SECURED, "log.retention.bytes": "-1"})
+    lost = archiving_node(new_node, endpoint, {**CONFIG, **SECURED, "log.retention.bytes": "-1", "limits.archive.keep-replaced-ms": "1"})
     client = Confluent(lost.address)
     lost.martlet("cluster", "configure", "log.retention.ms=-1")
     lost.martlet("users", "set", "alice", stdin="secret")

@@ -18,6 +18,8 @@ QUICK = {
     "archive": "s3://records/test",
     "limits.archive.object-bytes-max": "100000",
     "limits.archive.delay-max-ms": "300",
+    # After a kill of all nodes, uploads wait for two missed heartbeats.
+    "limits.archive.heartbeat-interval-ms": "1000",
     "limits.archive.keep-inherited-ms": "1",
     "limits.archive.keep-replaced-ms": "1",
     "log.retention.check.interval.ms": "300",
