@@ -87,7 +87,9 @@ def isolated_import(new_node: Callable[..., Node], filer: FencedFiler) -> None:
     filer.hidden.add("elsewhere")
 
     site = Site(new_node({"seaweedmq.broker": queue.broker, "seaweedmq.filer": filer.address, **SETTINGS}))
-    site.run("mirror", "create", "weed", "--from", "seaweedmq://shop", "--topics", ".*")
+    # The link is created, and the command reports its blockers.
+    created = site.run("mirror", "create", "weed", "--from", "seaweedmq://shop", "--topics", ".*", status=1)
+    assert (created.stdout + created.stderr).count("[file-unreadable]") == 2, created
     for topic in ("orders", "stopped"):
         until(f"{topic} is imported", lambda topic=topic: [record.value for record in site.records(topic)] == VALUES, pause=0.3)
 
