@@ -87,9 +87,3 @@ def test_a_topic_that_was_compacted_before_enters_the_archive_and_leaves_it(stor
     node.martlet("topics", "alter", "state", "--config=remote.storage.enable=false", "--config=remote.log.delete.on.disable=true")
     until("its objects are deleted", lambda: stored_bytes(store.endpoint) == 0, pause=0.2)
     state.check(client)
-
-
-def test_it_is_refused_while_nodes_may_go_back_to_the_release_before(store: FaultyStore, new_node: Callable[..., Node]) -> None:
-    node = archiving_node(new_node, store.endpoint, {**NODES, "feature-level-max": "8"})
-    said = node.martlet("topics", "create", "state", "--config=remote.storage.enable=true", "--config=cleanup.policy=compact", status=None)
-    assert "until the cluster has feature level 9" in said, said

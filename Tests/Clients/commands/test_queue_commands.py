@@ -258,12 +258,6 @@ def test_copies_of_dead_letters_need_acls_on_both_ends(new_node: Callable[..., N
     assert copies("own") == [f"v{number}" for number in range(6)]
 
 
-def test_share_groups_are_not_offered_below_their_feature_level(new_node: Callable[..., Node]) -> None:
-    node = new_node({"feature-level-max": 11})
-    node.martlet("topics", "create", "jobs")
-    assert "no version of ShareGroupHeartbeat" in node.martlet("consume", "jobs", "--share-group", "workers", status=1)
-
-
 def test_consume_reads_from_several_leaders_and_its_acknowledgements_survive_one(new_cluster: Callable[..., Cluster]) -> None:
     cluster, values = new_cluster(3), [f"v{number}" for number in range(9)]
     run = cluster.nodes[0].martlet

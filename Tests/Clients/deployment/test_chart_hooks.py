@@ -268,7 +268,7 @@ def test_a_certificate_that_would_split_the_cluster_is_refused(hooks: Hooks, tmp
 
 @pytest.mark.parametrize(
     ("values", "complaint"),
-    [({"replicas": 1}, "cannot change from 3 to 1"), ({"config": {"feature-level-max": 10}}, "would support only 10")],
+    [({"replicas": 1}, "cannot change from 3 to 1"), ({"config": {"feature-level-max": 19}}, "would support only 19")],
 )
 @pytest.mark.usefixtures("served")
 def test_a_step_that_the_nodes_could_not_follow_is_refused(hooks: Hooks, values: dict[str, object], complaint: str) -> None:

@@ -312,9 +312,9 @@ def test_the_cluster_of_the_readme_drops_tls_and_gains_passwords_but_never_loses
 
 @pytest.mark.usefixtures("certs_image")
 def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(scratch: Path) -> None:
-    (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\nMARTLET_FEATURE_LEVEL_MAX=10\n")
+    (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\nMARTLET_FEATURE_LEVEL_MAX=19\n")
     compose = ["compose", "--env-file", str(scratch / "env"), "--file", str(ROOT / "docker/compose.yaml")]
-    assert len(re.findall(r'^ {6}MARTLET_FEATURE_LEVEL_MAX: "10"', docker(*compose, "config"), re.MULTILINE)) == 3
+    assert len(re.findall(r'^ {6}MARTLET_FEATURE_LEVEL_MAX: "19"', docker(*compose, "config"), re.MULTILINE)) == 3
     (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\n")
     nodes = {
         node: {"bootstrap.servers": f"127.0.0.1:{port}", "security.protocol": "SSL", "ssl.ca.location": str(scratch / "ca.pem")}

@@ -11,7 +11,6 @@ from harness.batches import batch
 from harness.cluster import Cluster
 from harness.mounts import FILE_SYSTEMS, on_loop_device, on_sshfs
 from harness.node import Node
-from harness.racks import report
 from harness.segments import PROMPT_REMOVAL, SEGMENT_BYTES, FirstSegment
 from harness.waiting import until
 from harness.wire import Wire
@@ -19,7 +18,6 @@ from harness.wire import Wire
 pytestmark = pytest.mark.computes(seconds=15)
 
 FETCH = 1
-JOURNAL_BYPASS_LEVEL = 17
 VALUE_BYTES = 100_000
 
 
@@ -95,7 +93,6 @@ def test_a_segment_outlives_its_journal_link_where_link_counts_are_wrong(new_nod
     node = new_node(start=False)
     with on_sshfs(node) as served:
         node.start()
-        until("large appends bypass the journal", lambda: report(node).get("featureLevel", 0) >= JOURNAL_BYPASS_LEVEL)
         values = fill(node)
         [segment] = served.glob("partitions/*/*.log")
         assert segment.stat().st_nlink > 1

@@ -40,11 +40,6 @@ def cluster(request: pytest.FixtureRequest, shared_cluster: Cluster) -> Cluster:
     return shared_cluster
 
 
-def wait_for_history(node: Node) -> None:
-    """A new cluster raises its feature level a moment after it has started."""
-    until("the cluster keeps a history", lambda: "neither offsets nor" in node.martlet("groups", "history", "none", status=None))
-
-
 def groups(node: Node, *words: str) -> Any:
     return json.JSONDecoder().raw_decode(node.martlet("groups", *words, "--output", "json"))[0]
 
@@ -170,7 +165,6 @@ def test_a_mistyped_group_gets_a_suggestion(cluster: Cluster) -> None:
 def test_deleting_a_group_prints_the_offsets_that_the_history_has_no_room_for(new_node: Callable[..., Node]) -> None:
     node = new_node({"limits.groups.history-bytes-max": 200})
     node.martlet("topics", "create", "wide", "--partitions", "12")
-    wait_for_history(node)
     node.martlet("groups", "reset-offsets", "app", "--topic", "wide", "--to-earliest", "--execute")
     output = node.martlet("groups", "delete", "app")
     assert "`undo-reset` cannot restore group app" in output
@@ -198,7 +192,6 @@ def test_the_history_needs_describe_on_the_group_and_hides_other_topics(new_node
     node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512", "authorizer.class.name": authorizer, "super.users": "User:ANONYMOUS"})
     node.martlet("users", "set", "alice", stdin="secret\n")
     node.martlet("topics", "create", "news", "salaries", "--partitions", "1")
-    wait_for_history(node)
     node.martlet("groups", "reset-offsets", "app", "--topic", "news", "--topic", "salaries", "--to-earliest", "--execute")
     node.martlet("groups", "delete", "app")
     alice = Api(node, user="alice", password="secret")

@@ -41,8 +41,7 @@ def test_a_node_serves_more_partitions_than_it_may_open_files(new_node):
     node.start()
     topic = fresh("many")
     with Wire(node.host, node.port) as wire:
-        # The limit on partitions follows the open files until the feature level has risen.
-        until("the topic is created", lambda: wire.create_topic(topic, partitions) == 0)
+        assert wire.create_topic(topic, partitions) == 0
         for offset in range(2):
             assert all(wire.produce(topic, p, batch([f"{p}-{offset};".encode()])) == (0, offset) for p in range(partitions))
         # The cached files leave descriptors for further clients.

@@ -20,7 +20,6 @@ from collections.abc import Iterator
 
 from harness.figures import cpu
 from harness.node import Node
-from harness.waiting import until
 from harness.wire import Wire, string
 
 TOPIC = "orders.payments.accepted-v2"
@@ -38,7 +37,6 @@ def running(has_history: bool, config: dict[str, object]) -> Iterator[tuple[Node
         node = Node(pathlib.Path(directory), config if has_history else config | {"offsets.history.retention.minutes": 0})
         node.start()
         try:
-            until("the feature level has risen", lambda: "neither offsets nor" in node.martlet("groups", "history", "none", status=None))
             node.martlet("topics", "create", TOPIC, "--partitions", "5")
             with Wire(node.host, node.port) as wire:
                 yield node, wire

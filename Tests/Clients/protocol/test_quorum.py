@@ -8,6 +8,7 @@ from kafka.errors import InvalidUpdateVersionError, KafkaConnectionError
 
 from harness.cluster import Cluster
 from harness.node import Node
+from harness.released import LAST
 from harness.waiting import until
 
 pytestmark = pytest.mark.sleeps
@@ -57,7 +58,7 @@ def test_the_feature_level_is_shown_and_never_goes_back(martlet):
     with closing(KafkaAdminClient(bootstrap_servers=[martlet.address])) as admin:
         told = admin.describe_features()[FEATURE]
         oldest, newest = told["supported"]
-        assert told["finalized"] == (newest, newest) and oldest == 1 and told["finalized_epoch"] > 0
+        assert told["finalized"] == (newest, newest) and oldest == LAST.feature_level and told["finalized_epoch"] > 0
         assert admin.update_features({FEATURE: newest}) == {FEATURE: "OK"}
         for name, level in ((FEATURE, newest + 1), (FEATURE, newest - 1), ("metadata.version", 20)):
             with pytest.raises(InvalidUpdateVersionError):

@@ -3,7 +3,7 @@
 import json
 import socket
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 import pytest
 from confluent_kafka import KafkaError, Producer
@@ -142,9 +142,3 @@ def test_a_client_that_expects_status_100_need_not_wait(node: Node) -> None:
         assert response.readline() == b"HTTP/1.1 100 Continue\r\n"
         client.sendall(b"{}")
         assert response.read().startswith(b"\r\nHTTP/1.1 200")
-
-
-def test_nothing_is_stored_before_the_feature_level(new_node: Callable[..., Node]) -> None:
-    node = new_node({**REGISTRY, "feature-level-max": 11, "limits.schema-registry.wait-max-ms": 50})
-    assert "upgrade every node" in call(node, "POST", "/subjects/s/versions", {"schema": '"int"'}, status=500)["message"]
-    assert "every node is upgraded" in node.martlet("topics", "create", "t", "--config", BY_ID, status=1)

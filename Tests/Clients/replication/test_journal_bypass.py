@@ -1,6 +1,5 @@
 """Large appends are written once, to their segments. Kills lose none of them, and damage to that only copy is repaired or reported."""
 
-import json
 import pathlib
 import shutil
 import subprocess
@@ -29,15 +28,8 @@ def has_links(node: Node) -> bool:
     return any((node.directory / "data/journal.links").glob("*"))
 
 
-def feature_level(node: Node) -> int:
-    return json.loads(node.martlet("cluster", "status", "--output", "json", status=None))["featureLevel"]
-
-
 def fill(target: Cluster | Node, replicas: int) -> None:
     """The first record creates the segment, so the others can bypass the journal."""
-    # A new cluster raises its feature level a moment after it has started.
-    for node in target.nodes if isinstance(target, Cluster) else [target]:
-        until("the node has the feature level", lambda: feature_level(node) >= 17)
     with Wire(target.host, target.port) as wire:
         assert wire.create_topic("t", 1, replicas=replicas) == 0
     for value in VALUES:

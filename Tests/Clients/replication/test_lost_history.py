@@ -15,6 +15,7 @@ from harness.batches import batch
 from harness.cluster import Cluster, reports_healthy
 from harness.node import Node
 from harness.records import Record
+from harness.released import LAST, V0_3
 from harness.waiting import until
 from harness.wire import Wire
 
@@ -23,6 +24,7 @@ pytestmark = [pytest.mark.sleeps(seconds=240), pytest.mark.timeout(180)]
 NewCluster = Callable[..., Cluster]
 LOST = "this node has lost data that it acknowledged"
 RETIRED = "belongs to an earlier cluster epoch"
+HELD_LEVEL = str(LAST.feature_level)
 
 
 def data(node: Node) -> pathlib.Path:
@@ -76,12 +78,13 @@ def mount(node: Node, directory: pathlib.Path) -> None:
 
 
 def upgrade(cluster: Cluster) -> None:
-    """Restarts the nodes without their `feature-level-max`."""
+    """Restarts the nodes without their `feature-level-max`, and raises the level."""
     cluster.config = None
     for node in cluster.nodes:
         node.stop()
         node.config = None
-        node.start()
+        cluster.start()
+    assert "has risen" in cluster.nodes[0].martlet("cluster", "upgrade", "--finalize")
 
 
 def refuses_to_run(node: Node, reason: str) -> None:
@@ -341,7 +344,7 @@ def test_a_backup_from_before_the_cluster_grew_stops_and_the_operator_chooses_a_
 
 @pytest.mark.parametrize("keeps_level", [False, True])
 def test_a_single_nodes_backup_from_before_an_upgrade_stops(new_cluster: NewCluster, keeps_level: bool) -> None:
-    cluster = new_cluster(1, config={"feature-level-max": 10})
+    cluster = new_cluster(1, config={"feature-level-max": HELD_LEVEL})
     node = cluster.nodes[0]
     old = snapshot(cluster, node)
     upgrade(cluster)
@@ -354,35 +357,37 @@ def test_a_single_nodes_backup_from_before_an_upgrade_stops(new_cluster: NewClus
     values = write(others[0], "early")
     mount(node, old)
     if keeps_level:
-        node.arguments += ["--feature-level-max", "10"]
+        node.arguments += ["--feature-level-max", HELD_LEVEL]
     refuses_to_run(node, "[outdated_backup]")
     refuses_to_run(node, RETIRED)
     others[0].martlet("topics", "create", "after-the-backup", "--replication-factor", "3")
     expect(others[1], values + write(others[0], "late"))
 
 
-def upgraded_since_backups(new_cluster: NewCluster, count: int) -> tuple[Cluster, list[bytes]]:
-    """The last `count` nodes are stopped, and have their directories from before the upgrade."""
-    cluster = new_cluster(config={"feature-level-max": 10})
-    cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "1")
-    values = write(cluster, "early")
-    backups = [(node, snapshot(cluster, node)) for node in cluster.nodes[-count:]]
-    upgrade(cluster)
+def go_back_to_backups(cluster: Cluster, backups: dict[Node, pathlib.Path]) -> list[bytes]:
+    """Writes records that the backups lack, and returns them. The nodes with a backup are then stopped, and have it as their directory."""
     until_witnessed(cluster)
-    values += write(cluster, "middle")
+    values = write(cluster, "middle")
     time.sleep(2.5)  # until the witnesses are saved
-    for node, old in backups:
+    for node, old in backups.items():
         node.stop()
         mount(node, old)
-    return cluster, values
+    return values
 
 
 def test_a_majority_of_backups_from_before_an_upgrade_leaves_the_complete_node_intact(new_cluster: NewCluster) -> None:
-    cluster, values = upgraded_since_backups(new_cluster, 2)
+    """Release 0.3.0 had no witnesses, so its backups know nothing of each other's journals."""
+    cluster = new_cluster(config=V0_3.config, start=False)
     complete, *restored = cluster.nodes
+    V0_3.unpack_nodes("three-nodes", cluster)
+    backups = {node: shutil.copytree(data(node), node.directory / "snapshot") for node in restored}
+    cluster.start()
+    complete.martlet("topics", "create", "t", "--partitions", "1")
+    values = go_back_to_backups(cluster, backups)
     complete.stop()
     restored[0].launch()
     restored[1].start()
+    restored[1].martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "2")
     write(restored[1], "forked")
     time.sleep(1)  # until both have caught up with the metadata
     refuses_to_run(complete, RETIRED)
@@ -397,9 +402,12 @@ def test_a_majority_of_backups_from_before_an_upgrade_leaves_the_complete_node_i
 
 
 def test_a_backup_from_before_an_upgrade_repairs_itself_once_it_supports_the_level(new_cluster: NewCluster) -> None:
-    cluster, values = upgraded_since_backups(new_cluster, 1)
+    cluster, values = filled(new_cluster, config={"feature-level-max": HELD_LEVEL})
     node = cluster.nodes[2]
-    node.arguments += ["--feature-level-max", "10"]
+    backup = snapshot(cluster, node)
+    upgrade(cluster)
+    values += go_back_to_backups(cluster, {node: backup})
+    node.arguments += ["--feature-level-max", HELD_LEVEL]
     refuses_to_run(node, "remove its feature-level-max")
     del node.arguments[-2:]
     node.launch()

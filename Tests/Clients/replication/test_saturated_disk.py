@@ -78,9 +78,9 @@ def test_a_checkpoint_on_a_saturated_disk_stalls_no_sync_and_moves_no_leader(new
         assert member.all("ack") and not member.all("lost", "refused")
 
 
-@pytest.mark.parametrize(("config", "copies"), [({}, 1), ({"feature-level-max": 16}, 2)])
+@pytest.mark.parametrize(("config", "copies"), [({}, 1), ({"limits.journal.bypass-bytes-min": "1GiB"}, 2)])
 def test_the_written_bytes_are_those_that_reach_the_device(
-    new_node: Callable[..., Node], disks: LimitedDisks, config: dict[str, int], copies: int
+    new_node: Callable[..., Node], disks: LimitedDisks, config: dict[str, str], copies: int
 ) -> None:
     node = new_node(config, start=False)
     disk = disks.give_disk(node)

@@ -20,12 +20,12 @@ from harness.faulty_store import FaultyStore
 from harness.logins import SCRAM_256, SCRAM_512, Login, ask_kafka_python
 from harness.node import Node, binary
 from harness.ports import free_port
-from harness.released import RELEASES, V0_1, Release
+from harness.released import RELEASES, V0_1, V0_2, V0_7, Release
 from harness.transactional import ConfluentWriter
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes(seconds=220)
+pytestmark = pytest.mark.computes(seconds=250)
 
 STORED_PRODUCER_IDS = {
     "0.2.0": 1002,
@@ -95,6 +95,40 @@ def test_the_data_of_released_nodes_opens_whole_with_one_node_missing_for_good(n
         node.wait_ready()
         until("the two nodes lead everything", lambda: leads_everything(node))
     assert_stored(survivors[0], release, "three-nodes")
+
+
+def kill_until_serving(nodes: list[Node]) -> None:
+    """Starts and kills the nodes again and again, each time a little later, until one of them has served a client."""
+    delay, kills, has_served = 0.02, 0, False
+    while not has_served:
+        assert delay < DEADLINE / 4, "the nodes never serve"
+        for node in nodes:
+            node.launch()
+        time.sleep(delay)
+        has_served = any(node.answers(0.02) for node in nodes)
+        for node in nodes:
+            node.check_alive()
+            node.kill()
+        delay, kills = delay * 1.3, kills + 1
+    assert kills > 1, "no kill came before the nodes served"
+
+
+@pytest.mark.parametrize("release", [V0_1, V0_7], ids=lambda release: release.name)
+def test_a_node_that_is_killed_while_it_raises_the_level_of_released_data_loses_nothing(new_node: Callable[..., Node], release: Release) -> None:
+    node = new_node(release.config, start=False)
+    release.unpack_data("one-node", node.directory)
+    shutil.move(node.directory / "one", node.directory / "data")
+    kill_until_serving([node])
+    node.start()
+    assert_stored(node, release, "one-node")
+
+
+def test_nodes_that_are_killed_while_they_raise_the_level_of_released_data_lose_nothing(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config=V0_2.config, start=False)
+    V0_2.unpack_nodes("three-nodes", cluster)
+    kill_until_serving(cluster.nodes)
+    cluster.start()
+    assert_stored(cluster.nodes[0], V0_2, "three-nodes")
 
 
 @since_0_2

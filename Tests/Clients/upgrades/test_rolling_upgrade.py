@@ -3,6 +3,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import shutil
 from collections.abc import Callable
 
@@ -16,8 +17,9 @@ from harness.node import Node
 from harness.released import LAST, unpack_last_program
 from harness.transactional import TransactionalLoad
 from harness.upgrading import Upgrade
+from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.computes(seconds=60)
+pytestmark = pytest.mark.computes(seconds=90)
 
 
 class Commits:
@@ -48,6 +50,18 @@ def supported_feature_level(node: Node) -> int:
     return min(each["knowsFeatureLevel"] for each in status["nodes"])
 
 
+def feature_level(node: Node) -> int:
+    return json.loads(node.martlet("cluster", "status", "--output", "json", status=None))["featureLevel"]
+
+
+def start_released(new_cluster: Callable[..., Cluster], program: str) -> Cluster:
+    cluster = new_cluster(start=False)
+    for node in cluster.nodes:
+        node.program = program
+    cluster.start()
+    return cluster
+
+
 def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
     old, level = unpack_last_program(tmp_path), LAST.feature_level
     # From the program, so that this test needs no change when a feature level is added.
@@ -56,11 +70,8 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
     probe.end()
     assert newest_level >= level
 
-    cluster = new_cluster(start=False)
-    for node in cluster.nodes:
-        node.program = old
-    cluster.start()
-    first, _, third = cluster.nodes
+    cluster = start_released(new_cluster, old)
+    first = cluster.nodes[0]
     upgrade = Upgrade(cluster)
     libraries = {"confluent": ConfluentLoad, "java": JavaLoad}
     loads = start_loads(cluster, list(libraries.values()), rate=100)
@@ -70,10 +81,10 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
         generations = [member.generation() for member in members]
         transactions = stack.enter_context(contextlib.closing(TransactionalLoad(cluster)))
 
-        def change(program: str | None, *, emptied: Node | None = None) -> str:
+        def change(program: str | None, *flags: str, emptied: Node | None = None) -> str:
             """Restarts each node with another program. The emptied node loses its data and gets snapshots from the others."""
 
-            def restart(node: Node) -> None:
+            def replace(node: Node) -> None:
                 wait_for_progress(loads)
                 transactions.wait_for_progress()
                 assert node.stop() == 0
@@ -83,7 +94,7 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
                 node.launch()
 
             transactions.open_long_transactions()
-            said = upgrade.run(how=restart)
+            said = upgrade.run(*flags, how=replace)
             assert upgrade.asked == [1, 2, 3]
             transactions.end_long_transactions()
             transactions.wait_for_progress()
@@ -91,13 +102,16 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
                 commits.check()
             return said
 
-        # While one node holds the level, each can go back: with what this version wrote, or with snapshots that it sends.
-        third.environment = {"MARTLET_FEATURE_LEVEL_MAX": str(level)}
-        assert f"the feature level is {level}, as before" in change(None)
-        assert f"the feature level is {level}, as before" in change(old, emptied=first)
-        third.environment = {}
-        outcome = f"has risen from {level} to {newest_level}" if newest_level > level else f"is {level}, as before"
-        assert f"the feature level {outcome}" in change(None)
+        # Until the level rises, each node can go back: with what this version wrote, or with snapshots that it sends.
+        said = change(None)
+        assert "all nodes run " in said and "as before" not in said and feature_level(first) == level, said
+        if newest_level > level:
+            assert f"it rises to {newest_level} at " in said and f"it rises to {newest_level} at " in first.martlet("cluster", "status", status=None), said
+        said = change(old, emptied=first)
+        assert f"all nodes run {LAST.name}" in said and f"the feature level is {level}\n" in said, said
+        outcome = f"has risen from {level} to {newest_level}" if newest_level > level else f"is {level}, the highest"
+        assert f"the feature level {outcome}" in change(None, "--finalize")
+        wait_for_progress(loads)
         for member in members:
             assert not member.all("refused", "error", "lost"), member.library
             print(f"{member.library}: {len(member.all('ack'))} commits, the slowest in {max(e['took'] for e in member.all('ack')):.2f} s")
@@ -106,3 +120,30 @@ def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_clu
         print(f"transactions: {transactions.counts}, none failed")
     finish(cluster, loads)
     print({load.name: load.sent for load in loads})
+
+
+def test_a_node_that_keeps_the_last_release_fails_the_upgrade_until_the_remedy_is_run(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    cluster = start_released(new_cluster, unpack_last_program(tmp_path))
+    first, second, third = cluster.nodes
+    upgrade = Upgrade(cluster)
+    first.program = second.program = None
+    said = upgrade.run("--finalize", status=1)
+    assert upgrade.asked == [1, 2, 3] and "the upgrade is incomplete: node 3 " in said and re.search(rf"release {LAST.name}\S* runs on node 3", said), said
+    assert "these nodes do not support" in first.martlet("cluster", "upgrade", "--finalize", status=1)
+    assert feature_level(first) == LAST.feature_level
+
+    third.program = None
+    [flags] = re.findall(r"(?m)repeat the command with (.+)$", said)
+    assert "all nodes run " in upgrade.run(*flags.split()) and upgrade.asked == [3]
+    assert "would rise" in first.martlet("cluster", "upgrade", "--finalize", "--dry-run") and feature_level(first) == LAST.feature_level
+    assert "has risen" in first.martlet("cluster", "upgrade", "--finalize")
+    until("the node has the new level", lambda: feature_level(third) == supported_feature_level(third) > LAST.feature_level)
+
+
+def test_a_node_cannot_hold_a_level_below_that_of_the_last_release(new_node: Callable[..., Node]) -> None:
+    node = new_node({"feature-level-max": LAST.feature_level - 1}, start=False)
+    node.launch()
+    assert node.process.wait(DEADLINE) > 0
+    said = node.log.read_text()
+    assert "feature-level-max" in said and f"{LAST.feature_level} or more" in said and f"roll through release {LAST.name}" in said, said
+    assert not (node.directory / "data").exists()

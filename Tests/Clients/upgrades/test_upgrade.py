@@ -3,6 +3,7 @@
 import contextlib
 import fcntl
 import pathlib
+import re
 import signal
 import time
 from collections.abc import Callable
@@ -63,7 +64,8 @@ def test_no_transaction_fails_in_an_upgrade_that_is_ended_and_meets_a_node_that_
         assert "node 2 does not respond" in upgrade.run("--state-file", "other", status=1) and not upgrade.asked
         wait_for_transactions(transformations)
 
-        assert "restarted nodes 1, 2, 3" in upgrade.run(*ssh)
+        said = upgrade.run(*ssh)
+        assert "restarted nodes 1, 2, 3" in said and "all nodes run " in said, said
         assert upgrade.asked == [2, 3] and not state.exists()
         assert (upgrade.directory / "installed").read_text().splitlines() == [f"on node {n}" for n in (1, 2, 2, 2, 3)]
         wait_for_transactions(transformations)
@@ -86,7 +88,8 @@ def test_status_and_upgrade_agree_on_whether_a_node_may_stop(new_cluster: Callab
     for words in ([], ["--may-stop", "2"], ["--may-stop", "any"]):
         first.martlet("cluster", "status", *words)
     assert "does not list node 7" in first.martlet("cluster", "status", "--may-stop", "7", status=1)
-    assert "restarted nodes 2;" in upgrade.run("--node", "2")
+    said = upgrade.run("--node", "2")
+    assert "restarted nodes 2;" in said and re.search(r"(?m)^all nodes run .+, as before$", said), said
 
     assert third.stop() == 0
     until("the status forbids a stop", lambda: "do not stop node 2" in run(first, "cluster", "status", "--may-stop", "2").stderr, pause=0.5)
