@@ -127,6 +127,7 @@ def test_a_node_that_keeps_the_last_release_fails_the_upgrade_until_the_remedy_i
     first, second, third = cluster.nodes
     upgrade = Upgrade(cluster)
     first.program = second.program = None
+    assert "because no node supports" in first.martlet("cluster", "upgrade", "--finalize", status=1)
     said = upgrade.run("--finalize", status=1)
     assert upgrade.asked == [1, 2, 3] and "the upgrade is incomplete: node 3 " in said and re.search(rf"release {LAST.name}\S* runs on node 3", said), said
     assert "these nodes do not support" in first.martlet("cluster", "upgrade", "--finalize", status=1)

@@ -34,8 +34,8 @@ package enum ClusterFlush {
             let partitions = missing.sorted { $0.key < $1.key }.flatMap { topic, indexes in indexes.sorted().map { "\(topic)-\($0)" } }
             let more = partitions.count > 10 ? " and \(partitions.count - 10) more" : ""
             let what = partitions.isEmpty ? "offsets or settings" : "records of \(partitions.prefix(10).joined(separator: ", "))\(more)"
-            return
-                "\(what) are not archived: \((troubles + silent).first ?? "the uploads did not finish in time, or a Raft group has no leader")"
+            let guess = "the uploads did not finish in time, a Raft group has no leader, or the cluster has just started and delays uploads"
+            return "\(what) are not archived: \((troubles + silent).first ?? guess)"
         }
     }
 

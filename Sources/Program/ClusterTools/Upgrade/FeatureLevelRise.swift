@@ -69,7 +69,14 @@ package struct FeatureLevelRise {
     /// - Returns: what has happened.
     package func finalize(isDryRun: Bool) async throws(KafkaClientError) -> String {
         guard let levels = try await levels() else { throw .invalid("the cluster reports no feature level") }
-        guard levels.highest > levels.current else { return "the feature level is \(levels.current), the highest that the nodes support" }
+        guard levels.highest > levels.current else {
+            guard levels.current < FeatureLevel.known.upperBound.rawValue else {
+                return "the feature level is \(levels.current), the highest that the nodes support"
+            }
+            throw .invalid(
+                "the feature level stays at \(levels.current), because no node supports \(FeatureLevel.known.upperBound). "
+                    + "Upgrade the nodes, or remove their feature-level-max")
+        }
         guard levels.behind.isEmpty else {
             throw .invalid(
                 "the feature level stays at \(levels.current), because these nodes do not support \(levels.highest): "

@@ -50,6 +50,10 @@ package enum PasswordText {
     package static func firstLine(of text: String, from source: String) throws(FileProblem) -> String {
         let line = text.split(whereSeparator: \.isNewline).first.map(String.init) ?? ""
         guard !line.isEmpty else { throw FileProblem(description: "no password was read from \(source)") }
-        return line
+        guard WrittenText.isReadable(line), !line.utf8.contains(0) else {
+            throw FileProblem(description: "the password from \(source) is not UTF-8: save it in that encoding")
+        }
+        // Standard input is not decoded as a file is, so it still has its byte-order mark.
+        return String(decoding: WrittenText.withoutMark(Array(line.utf8)[...]), as: UTF8.self)
     }
 }
