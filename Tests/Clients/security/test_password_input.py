@@ -3,7 +3,11 @@
 import pathlib
 from collections.abc import Callable
 
+import pytest
+
 from harness.node import Node
+
+pytestmark = pytest.mark.computes
 
 
 def test_a_password_is_taken_as_it_was_saved_or_refused(new_node: Callable[..., Node], tmp_path: pathlib.Path) -> None:
