@@ -12,7 +12,7 @@ from harness.certificates import Certificates
 from harness.chart import Hooks, render
 from harness.cluster import Cluster
 from harness.node import Node, binary
-from harness.released import RELEASES
+from harness.released import LAST, unpack_last_program
 from harness.waiting import until
 
 pytestmark = pytest.mark.computes(seconds=50)
@@ -286,10 +286,9 @@ def test_a_step_that_the_nodes_could_not_follow_is_refused(hooks: Hooks, served:
 def test_an_upgrade_needs_a_level_at_which_the_image_serves(
     hooks: Hooks, new_node: Callable[..., Node], tmp_path: Path, is_held: bool, wants_last_release: bool, is_refused: bool
 ) -> None:
-    last = RELEASES[-1]
-    level = last.feature_level - is_held
+    level = LAST.feature_level - is_held
     node = new_node({"feature-level-max": level}, start=False, certificates=hooks.certificates)
-    node.program = last.unpack_program(tmp_path)
+    node.program = unpack_last_program(tmp_path)
     node.start()
     hooks.port = node.tls_port
     if wants_last_release:
