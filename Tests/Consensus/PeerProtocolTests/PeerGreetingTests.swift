@@ -107,7 +107,7 @@ import Testing
     func onlyTheLastReleaseConnectsToThisOne(own: Int16, peer: Int16, range: ClosedRange<Int16>, connects: Bool) {
         let ours = PeerFeatures(level: FeatureLevel(own), known: FeatureLevel(19)...FeatureLevel(20))
         let theirs = PeerFeatures(level: FeatureLevel(peer), known: FeatureLevel(range.lowerBound)...FeatureLevel(range.upperBound))
-        var (sent, received) = (Self.greeting(1), Self.greeting(2))
+        var (sent, received) = (Self.greeting(1, to: 2), Self.greeting(2))
         (sent.levels, received.levels) = (ours.announced, theirs.announced)
         #expect((received.objection(of: Self.introduction(1), features: ours) == nil) == connects)
         #expect((sent.objection(of: Self.introduction(2), features: theirs) == nil) == connects)

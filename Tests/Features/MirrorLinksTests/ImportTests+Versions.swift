@@ -102,7 +102,7 @@ extension ImportTests {
         try link()
         try pair.run(for: .seconds(4))
         queue.publish(2)
-        queue.after(.seconds(5)) { [queue] in queue.flush() }
+        queue.after(.seconds(2)) { [queue] in queue.flush() }
         let reply = try promoteDespiteDifferences()
         #expect(reply.code == .none && node.orders?.phase == .promoted && node.end == 12, "\(reply)")
     }

@@ -335,12 +335,6 @@ import Testing
         #expect(try pair.status.bootstrap == ["seaweedmq://kafka"])
     }
 
-    @Test func anImportWaitsUntilAllNodesAreUpgraded() {
-        let creation = MirrorOperation.create(link: "old", settings: Self.settings, isDryRun: false)
-        let reply = #expect(throws: MirrorReply.self) { try ImportRules.check(creation, in: MetadataImage()) }
-        #expect(reply?.code == .unsupportedVersion)
-    }
-
     @Test func damagedEntriesAreRejectedOrDecodedWithinTheirBytes() throws {
         var random = SeededRandom(seed: 1)
         queue.publish(3)

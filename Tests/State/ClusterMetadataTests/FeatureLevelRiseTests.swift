@@ -50,6 +50,7 @@ import Testing
     mutating func aWrongClockOfTheLastNodeNeitherEndsNorProlongsTheDay(days: Int64) {
         for id in Int32(1)...2 { register(id, old) }
         register(1, new)
+        #expect(level(at: 0) == 19)
         repair(at: 5 * Self.day)
         register(2, new, at: (5 + days) * Self.day)
         repair(at: 5 * Self.day)

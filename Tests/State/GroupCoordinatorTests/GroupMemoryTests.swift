@@ -13,7 +13,8 @@ import Testing
 
     init() { coordinator.metadata.ensure(["t"]) }
 
-    private var bytes: Int { coordinator.logic.state.memory.shard.bytes }
+    /// Without the offset history, which only borrows spare memory.
+    private var bytes: Int { coordinator.logic.state.memory.shard.bytes - coordinator.logic.state.memory.shard.spareBytes }
 
     private func member(of group: String, user: String = "mallory", metadata: Int = 2) -> TestMember {
         let member = TestMember(coordinator, group: group)

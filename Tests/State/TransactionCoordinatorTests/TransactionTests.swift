@@ -112,7 +112,7 @@ import Testing
         #expect(host.end(producer(1), commits: true, raisesEpoch: true) == .success(producer(2)))
         #expect(host.told.last?.participants == [RaftGroupID(7), RaftGroupID(5000), RaftGroupID(5001)])
         host.write()
-        _ = host.join(producer(2), [5000])
+        host.carriesOver = false
         host.changeLeader()
         #expect(host.initialize() == .failure(.concurrentTransactions), "it may have records")
         host.write()

@@ -44,6 +44,8 @@ import Testing
         _ = cluster.recordRequests { _, _ in .unavailable("it is away") }
         try cluster.appendRecords(1)
         try cluster.run(for: .seconds(6))
+        // In a calm world, a killed node restarts at once and may win the election.
+        cluster.world.queue.isCalm = false
         cluster.kill(1)
         try cluster.run(until: "another node leads") { cluster.leader(among: [2, 3]) != nil }
         let age = try #require(cluster.leader(among: [2, 3]).flatMap { cluster.replica(on: $0)?.archiveReport?.oldestWaiting })

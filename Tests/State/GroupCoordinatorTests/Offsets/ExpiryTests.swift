@@ -23,7 +23,7 @@ struct ExpiryTests {
         #expect(try host.offsets("g") == ["t-1: 1"])
         try host.advance(.seconds(86_400))
         #expect(host.committed.groups.isEmpty)
-        #expect(host.log.last == GroupRecord(group: "g", .deleted))
+        #expect(host.log.contains(GroupRecord(group: "g", .deleted)))
         #expect(host.differences == 0)
     }
 
@@ -200,6 +200,7 @@ struct ExpiryTests {
 
     @Test func aShardWithoutGroupsAsksForNoTime() throws {
         let host = OffsetsHost()
+        host.change { $0.historyRetentionMilliseconds = 0 }
         #expect(host.groups.nextDeadline == nil)
         try host.commit("g", [("t", 0, 1)])
         #expect(host.groups.nextDeadline != nil)

@@ -107,12 +107,14 @@ struct OffsetHistoryTests {
         let host = OffsetsHost.withHistory(.withMember())
         for topic in ["t", "u"] { host.metadata.create(topic, partitions: 1) }
         try host.commit("g", [("t", 0, 5000), ("u", 0, 7)], generation: 3, member: "a")
-        try host.forgetTopicIDs()
         try host.advance(.seconds(55))
-        try host.topicsDeleted(["u"])
+        host.metadata.change { $0.topics["u"] = nil }
+        host.groups.offsets.origins.scheduleScan()
+        try host.advance(.zero)
         host.metadata.create("t", partitions: 1)
         try host.advance(.seconds(6))
-        try host.topicsDeleted(["t"])
+        host.groups.offsets.origins.scheduleScan()
+        try host.advance(.zero)
         #expect(try host.history() == ["topicDeleted 7>-1", "sample 5000", "topicDeleted 5000>-1"])
         #expect(try host.historyResponse().history.dropLast().flatMap(\.topics).map(\.isDeleted) == [true, true, true])
     }
