@@ -103,6 +103,9 @@ extension ImportTests {
         try pair.run(for: .seconds(4))
         queue.publish(2)
         queue.after(.seconds(2)) { [queue] in queue.flush() }
+        // The flushed records look like those of a producer that still writes.
+        #expect(try promoteDespiteDifferences().findings.map(\.code) == [FindingCode.producerOnSource.text])
+        try pair.run(for: .seconds(4))
         let reply = try promoteDespiteDifferences()
         #expect(reply.code == .none && node.orders?.phase == .promoted && node.end == 12, "\(reply)")
     }

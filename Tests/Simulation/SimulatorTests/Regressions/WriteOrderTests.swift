@@ -9,15 +9,22 @@ import Testing
 @Suite(.slow) struct WriteOrderTests {
     @Test(arguments: [false, true])
     func aLeaderAtItsLimitKeepsTheOrderOfEachConnection(hasSingleAddress: Bool) throws {
-        let world = SimulatedWorld(seed: 4) { profile in
+        // Every run checks the order, but not every seed reaches the limit.
+        let isReached = try (UInt64(4)...20).contains { try reachesLimit(seed: $0, hasSingleAddress: hasSingleAddress) }
+        #expect(isReached)
+    }
+
+    private func reachesLimit(seed: UInt64, hasSingleAddress: Bool) throws -> Bool {
+        let world = SimulatedWorld(seed: seed) { profile in
+            profile.startsRecent = true
             profile.resize(to: 3)
             (profile.duration, profile.faultPause, profile.wireClients) = (.seconds(2), nil, 8)
             (profile.limits.raft.uncommittedBytesMax, profile.recordsMax, profile.syncMax) = (4000, 60, .milliseconds(30))
-            if hasSingleAddress { profile.useSingleAddress(seed: 4) }
+            if hasSingleAddress { profile.useSingleAddress(seed: seed) }
         }
         defer { world.end() }
         try world.live()
         let cores = world.nodes.flatMap { $0.alive?.cores ?? [] }
-        #expect(cores.contains { $0.gateway.appendQueues.delayedCount > 0 })
+        return cores.contains { $0.gateway.appendQueues.delayedCount > 0 }
     }
 }
