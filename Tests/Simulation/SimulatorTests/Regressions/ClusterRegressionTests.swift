@@ -32,6 +32,8 @@ import Testing
     /// nodes. Its replica is still a voter, and the partition needs it for a majority.
     @Test func aRestartedNodeOpensAReplicaThatIsBeingReassigned() throws {
         let cluster = try ScriptedCluster(nodes: 5) { $0.limits.raft.appliedEntriesKept = 0 }
+        // The checkpoint that follows the rise of the feature level must come before the topic.
+        try cluster.run(for: .seconds(5))
         try cluster.createPartition(on: [1, 2, 3])
         try #require(try cluster.append(.record(), on: 1) == .success(0))
         try cluster.run(for: .seconds(1))
@@ -120,8 +122,7 @@ import Testing
         #expect(!hasACL)
     }
 
-    /// Transaction coordinators are placed once every node has reported its feature levels. Until then the error must be retriable.
-    @Test func findCoordinatorIsRetriableWhileAFoundingNodeHasNotRegistered() throws {
+    @Test func transactionsHaveACoordinatorAlthoughAFoundingNodeHasNotRegistered() throws {
         let cluster = try ScriptedCluster(nodes: 3, down: [3])
         let link = try cluster.connect(to: 1)
         func findCoordinator() throws -> ErrorCode? {
@@ -133,12 +134,7 @@ import Testing
             try cluster.run(until: "the node responds") { response != nil }
             return response?.errorCode
         }
-        try #require(cluster.metadata(on: 1)?.transactionShards == nil)
-        #expect(try findCoordinator() == .coordinatorNotAvailable)
-
-        cluster.start(3)
-        try cluster.run(until: "transaction coordinators are placed") { cluster.metadata(on: 1)?.transactionShards != nil }
-        try cluster.run(for: .seconds(2))
+        try cluster.run(for: .seconds(5))
         #expect(try findCoordinator() == ErrorCode.none)
     }
 
