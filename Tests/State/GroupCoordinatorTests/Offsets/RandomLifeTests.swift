@@ -43,8 +43,9 @@ import Testing
                 _ = try host.deleteGroup(group)
                 model[group] = nil
             case 12:
-                try host.topicsDeleted([topic])
-                // The rest goes in the turns that follow at once.
+                host.metadata.change { $0.topics[topic] = nil }
+                host.groups.offsets.origins.scheduleScan()
+                // The offsets go in the turns that follow at once.
                 try host.advance(.zero)
                 for name in names { model[name] = model[name]?.filter { $0.key.topic != topic } }
             case 13..<16: try host.advance(.seconds(Int.random(in: 0...50_000, using: &random)))
