@@ -22,6 +22,8 @@ struct RandomOperations {
 
     /// The commands that the next operation came to; they are not replayed.
     mutating func next() -> [MetadataCommand] {
+        // No node serves a client below this level.
+        guard image.featureLevel >= FeatureLevel.known.lowerBound else { return [.raiseFeatureLevel(FeatureLevel.known.lowerBound)] }
         switch Int.random(in: 0..<16, using: &random) {
         case 0: return [.registerNode(node())]
         case 1: return [.formCluster(id: .random(using: &random))]
