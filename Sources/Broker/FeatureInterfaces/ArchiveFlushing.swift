@@ -1,7 +1,7 @@
 /// Tiered storage, as a stopping server sees it. Any thread.
 package protocol ArchiveFlushing: Sendable {
-    /// Whether the node uploads nothing yet, because its cluster has just started and may be a copy.
-    var isUnconfirmed: Bool { get }
+    /// How much longer the node uploads nothing, at least, because its cluster has just started and may be a copy.
+    var uploadsWaitFor: Duration { get }
 
     /// Begins to upload everything that waits, or continues the flush with this id. Repeat it until no upload is waiting.
     func flush(_ id: Int64) -> (waiting: Int, failing: Int)

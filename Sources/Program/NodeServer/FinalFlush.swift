@@ -8,10 +8,13 @@ import PeerCalls
 import Replication
 import Synchronization
 
-/// Uploads what waits for the archive when a node stops. Its steps together take at most `limits.archive.stop-flush-max-ms`.
+/// Uploads what waits for the archive when a node stops. Its steps together take at most `limits.archive.stop-flush-max-ms`, and
+/// longer only if the cluster has just started and must first rule out that it is a copy.
 struct FinalFlush {
     private static let pollInterval: Duration = .milliseconds(50)
     private static let announcementTimeMax: Duration = .seconds(1)
+    /// How long a flush may last if it has to wait for that. Supervisors usually kill a node 30 s after the signal.
+    private static let extendedTimeMax: Duration = .seconds(25)
 
     private let node: Node
     private let logger: Logger
@@ -25,7 +28,11 @@ struct FinalFlush {
 
     /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload. A single
     /// node flushes too, because it may be unable to take a recovery point once its transaction coordinators have stopped.
-    mutating func flushCluster() async { await flush(with: node.nodes.living) }
+    mutating func flushCluster() async {
+        let wait = archive?.uploadsWaitFor ?? .zero
+        timeLeft = max(timeLeft, min(timeLeft + wait, Self.extendedTimeMax))
+        await flush(with: node.nodes.living)
+    }
 
     /// Uploads the last records of the partitions that this node still leads.
     mutating func flushNode() async { await flush(with: []) }
@@ -50,7 +57,7 @@ struct FinalFlush {
         guard let archive, node.environment.archive != nil, timeLeft > .zero,
             node.gateway.metadata.current.topics.values.contains(where: \.writesToArchive)
         else { return }
-        guard !archive.isUnconfirmed else {
+        guard archive.uploadsWaitFor < timeLeft else {
             timeLeft = .zero
             return logger.warning("stopping before uploads have begun; the records that are not archived stay on the nodes' disks")
         }

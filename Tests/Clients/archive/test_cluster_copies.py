@@ -90,6 +90,8 @@ def test_a_deleted_topic_is_restored_by_its_id(new_node: NewNode, store: FaultyS
     flush(node)
     assert objects(store.endpoint, "topics/orders/") == before
 
+    said = node.martlet("archive", "restore", "orders", "--config", str(node.config), status=1, **s3.VARIABLES)
+    assert f"name it by its id: {topic_id}" in " ".join(said.split()), said
     node.martlet("archive", "restore", topic_id, "--config", str(node.config), **s3.VARIABLES)
     write(node, "orders", [b"d"])
     flush(node)
@@ -116,3 +118,16 @@ def test_a_single_node_uploads_at_once_after_a_clean_restart_but_not_after_a_kil
     node.martlet("archive", "flush", "--wait", "1", status=1)
     assert values(node, "orders") == [*ORDERS, b"d", b"e"] and objects(store.endpoint) == before
     node.kill()
+
+
+def test_a_node_that_stops_during_the_wait_uploads_its_records(new_node: NewNode, store: FaultyStore) -> None:
+    # The wait alone is longer than a stop may flush.
+    node = start_with_orders(new_node, store, {**CONFIG, "limits.archive.heartbeat-interval-ms": "3000", "limits.archive.stop-flush-max-ms": "3000"})
+    until("the node writes a heartbeat", lambda: heartbeats(store))
+    node.kill()
+    node.start()
+    write(node, "orders", [b"d"])
+    assert node.says("uploads wait for up to")
+    before = objects(store.endpoint, "topics/")
+    assert node.stop() == 0
+    assert objects(store.endpoint, "topics/").keys() > before.keys() and "may not be archived" not in node.log.read_text()

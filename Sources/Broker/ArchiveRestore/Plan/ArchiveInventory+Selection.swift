@@ -23,7 +23,11 @@ extension ArchiveInventory {
         var seen: Set<String> = []
         let found = try names.map { name in
             guard let entry = entry(name, for: target) else {
-                throw ArchiveProblem("the archive has no topic \(name): `martlet archive list` shows its topics")
+                let deleted = entries.filter { $0.topic.name == name }.map(\.topic.id).sorted().joined(separator: " or ")
+                throw ArchiveProblem(
+                    deleted.isEmpty
+                        ? "the archive has no topic \(name): `martlet archive list` shows its topics"
+                        : "the topic \(name) was deleted, but the archive still has objects of it: name it by its id: \(deleted)")
             }
             return entry
         }

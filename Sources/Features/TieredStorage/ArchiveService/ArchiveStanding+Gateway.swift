@@ -7,7 +7,10 @@ package import KafkaMessages
 package import TieredStorage
 
 extension ArchiveStanding: SharedPart, ArchiveFlushing {
-    package var isUnconfirmed: Bool { if case .unconfirmed? = store?.standing { true } else { false } }
+    package var uploadsWaitFor: Duration {
+        guard case .unconfirmed? = store?.standing else { return .zero }
+        return store?.heartbeatWatch?.remaining ?? .zero
+    }
 
     package func flush(_ id: Int64) -> (waiting: Int, failing: Int) {
         let progress = flushes.request(id)

@@ -61,6 +61,9 @@ package struct HeartbeatWatch: Sendable {
 
     package var hasOwnerStopped: Bool { silentFor >= silence }
 
+    /// How much longer the heartbeat must stay the same.
+    package var remaining: Duration { max(silence - silentFor, .zero) }
+
     package mutating func see(_ heartbeat: OwnerHeartbeat?, at now: Instant) {
         defer { lastRead = max(lastRead, now) }
         guard heartbeat != seen.last else { return silentFor += min(max(now - lastRead, .zero), Self.gapMax) }
