@@ -133,10 +133,11 @@ struct UpgradeCommandTests {
             (before: "8 9 8", after: "8 9 8", restarted: [2], behind: "2"),
             (before: "9 9 9", after: "8 9 8", restarted: [1, 2, 3], behind: "2"),
             (before: "10 9 10", after: "10 9 10", restarted: [1, 2, 3], behind: "2"),
+            (before: "9 9-dev 9", after: "9 9-dev 9", restarted: [1, 2, 3], behind: "2"),
         ] as [(before: String, after: String, restarted: [Int32], behind: String)])
     func anUpgradeFailsIfARestartedNodeIsLeftBehind(before: String, after: String, restarted: [Int32], behind: String) {
         func releases(_ text: String) -> [Int32: String] {
-            Dictionary(uniqueKeysWithValues: zip(1..., text.split(separator: " ").map { "0.\($0).0" }))
+            Dictionary(uniqueKeysWithValues: zip(1..., text.split(separator: " ").map { "0.0.\($0)" }))
         }
         var last = observation { _ in }
         last.releases = releases(after)

@@ -37,7 +37,8 @@ struct UpgradeOutcome {
     private static func leftBehind(among restarted: [Int32], _ releases: [Int32: String], before: [Int32: String]) -> [Int32] {
         let changed = restarted.filter { before[$0] != nil && before[$0] != releases[$0] }.compactMap { releases[$0] }
         let candidates = changed.isEmpty ? Array(releases.values) : changed
-        let wanted = candidates.max { $0.compare($1, options: .numeric) == .orderedAscending }
+        // The tilde sorts after the hyphen, so that 0.9.0 is newer than 0.9.0-dev.
+        let wanted = candidates.max { "\($0)~".compare("\($1)~", options: .numeric) == .orderedAscending }
         let known = restarted.filter { releases[$0] != nil }.sorted()
         let behind = known.filter { releases[$0] != wanted }
         return behind.isEmpty && changed.isEmpty && Set(releases.values).count > 1 ? known : behind
