@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHPACK
+import TextCoding
 
 /// Why a call has failed, in words for an operator.
 struct CallFailure: Error, Hashable, CustomStringConvertible {
@@ -36,17 +37,7 @@ struct CallFailure: Error, Hashable, CustomStringConvertible {
 
     /// Makes a remote message safe for the log: decodes gRPC's percent escapes, truncates it, and blanks control characters.
     static func plain(_ text: String) -> String {
-        var bytes: [UInt8] = []
-        var rest = Array(text.utf8.prefix(900))[...]
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), rest.count >= 2, let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) {
-                bytes.append(value)
-                rest.removeFirst(2)
-            } else {
-                bytes.append(byte)
-            }
-        }
-        let scalars = String(decoding: bytes, as: UTF8.self).unicodeScalars.prefix(300).map { scalar in
+        let scalars = (PercentEncoding.decode(text) ?? text).unicodeScalars.prefix(300).map { scalar in
             scalar.properties.generalCategory == .control || scalar.properties.generalCategory == .format ? " " : scalar
         }
         return String(String.UnicodeScalarView(scalars))

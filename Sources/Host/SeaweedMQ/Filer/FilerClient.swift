@@ -2,6 +2,7 @@ import Environment
 import NIOCore
 import NIOHTTP1
 import SwiftProtobuf
+import TextCoding
 
 /// Reads SeaweedFS directories and files. Confined to one event loop.
 final class FilerClient {
@@ -96,18 +97,7 @@ final class FilerClient {
     /// - Returns: nil for status 404.
     private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> { filers.get(target, headers) }
 
-    static func escaped(_ path: String) -> String {
-        let digits = Array("0123456789ABCDEF".utf8)
-        return String(
-            decoding: path.utf8.flatMap { byte -> [UInt8] in
-                switch byte {
-                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "-")...UInt8(ascii: "9"),
-                    UInt8(ascii: "_"):
-                    [byte]
-                default: [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-                }
-            }, as: UTF8.self)
-    }
+    static func escaped(_ path: String) -> String { PercentEncoding.encode(path, keepingSlashes: true) }
 }
 
 extension MQListing.Entry {

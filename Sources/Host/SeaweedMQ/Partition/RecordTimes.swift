@@ -36,14 +36,7 @@ struct RecordTimes {
     private static let secondMax: Int64 = 9_000_000_000
 
     /// Formats a time as in SeaweedMQ's file names: `2026-12-24-21-29-36`.
-    static func name(_ nanoseconds: Int64) -> String {
-        var seconds = time_t(nanoseconds / 1_000_000_000)
-        var parts = tm()
-        gmtime_r(&seconds, &parts)
-        func digits(_ number: Int32) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        return [parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec].map(digits)
-            .joined(separator: "-")
-    }
+    static func name(_ nanoseconds: Int64) -> String { WallTime(milliseconds: nanoseconds / 1_000_000).text("%Y-%m-%d-%H-%M-%S") }
 
     /// Parses the time at the start of a file name, in seconds since 1970.
     static func second(_ name: String) -> Int64? {
