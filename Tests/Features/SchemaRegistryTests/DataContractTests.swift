@@ -54,10 +54,8 @@ import Testing
         #expect(try registry.register("u", int, #""id":7,"guid":"\#(Self.rulesGUID)",\#(Self.rules)"#).id == 7)
     }
 
-    @Test func aClusterWithNodesOfTheFirstReleaseIssuesTheirGUIDs() throws {
-        registry.issuesConfluentGUIDs = false
-        #expect(try registry.register("s", int, Self.rules).json["guid"]?.string == Self.oldGUID)
-        registry.issuesConfluentGUIDs = true
+    @Test func aSchemaOfTheFirstReleaseKeepsItsGUIDInAnotherSubject() throws {
+        try loadOldVersion(Self.rules)
         #expect(try registry.register("t", int, Self.rules).json["guid"]?.string == Self.oldGUID)
         #expect(try registry.call("GET /schemas/guids/\(Self.rulesGUID)").code == 200)
     }

@@ -28,7 +28,6 @@ final class TestRegistry {
     private(set) var log: [(key: String, value: String?)] = []
     var clock = StoppedClock()
     var epoch: Int32 = 1
-    var issuesConfluentGUIDs = true
     var access = RegistryAccess.unrestricted
     let parser: ParsedSchemas
 
@@ -72,7 +71,6 @@ final class TestRegistry {
         guard request.isWrite else { return operation.immediateResponse() ?? operation.response(clusterID: "c") }
         while true {
             var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: false, parser: parser, clock: clock)
-            batch.issuesConfluentGUIDs = issuesConfluentGUIDs
             let response = batch.add(request, access: access)
             try append(batch.reservations + batch.records)
             if let response { return response }

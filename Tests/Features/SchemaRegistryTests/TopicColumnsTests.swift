@@ -33,8 +33,8 @@ struct TopicColumnsTests {
     }
 
     @Test func bothGUIDsOfASchemaFindItsColumns() throws {
-        registry.issuesConfluentGUIDs = false
-        try registry.register("t-value", TestRegistry.avro("n"), #""metadata":{"properties":{"a":"b"}},"#)
+        try registry.call("PUT /mode", #"{"mode":"IMPORT"}"#)
+        try registry.register("t-value", TestRegistry.avro("n"), #""id":1,"guid":"339433db-1243-734c-1d9c-83d141d6ab8b","#)
         let versions = registry.image.versions(of: Subject("t-value", in: Subject.defaultContext))
         let schema = try #require(versions.first).schema
         #expect(schema.guid != schema.contentGUID)

@@ -11,8 +11,6 @@ package struct RegistryBatch: Sendable {
 
     package private(set) var image: RegistryImage
     package let time: WallTime
-    /// False while the cluster may have nodes of release 0.4.0. They find a schema with rules only if it has the GUID that they compute.
-    package var issuesConfluentGUIDs = true
     private(set) var records: [(key: String, value: String?)] = []
     private var bytes = 0
     /// The highest committed id of each context.
@@ -53,8 +51,7 @@ package struct RegistryBatch: Sendable {
 
     private mutating func decide(_ request: RegistryRequest, access: RegistryAccess) -> RegistryResponse? {
         do {
-            var operation = RegistryOperation(request, access: access, image: image, parser: parser, clock: clock)
-            operation.guidFormula = issuesConfluentGUIDs ? .confluent : .firstRelease
+            let operation = RegistryOperation(request, access: access, image: image, parser: parser, clock: clock)
             let change = try operation.decide()
             // A record that no node can load would stop the registry for good.
             for record in change.records { _ = try RegistryRecord(key: Array(record.key.utf8), value: record.value.map { Array($0.utf8) }) }

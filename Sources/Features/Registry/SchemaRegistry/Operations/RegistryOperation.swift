@@ -18,8 +18,6 @@ package struct RegistryOperation: Sendable {
     let image: RegistryImage
     let parser: ParsedSchemas
     let clock: any Clock
-    /// For the GUIDs of new schemas.
-    var guidFormula = ContractBytes.Formula.confluent
 
     package init(_ request: RegistryRequest, access: RegistryAccess, image: RegistryImage, parser: ParsedSchemas, clock: any Clock) {
         self.request = request

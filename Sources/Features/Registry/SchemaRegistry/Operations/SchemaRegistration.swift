@@ -56,10 +56,8 @@ struct SchemaRegistration {
                     + problems.joined(separator: "\n"))
         }
         let numbered = try schema.numbered(number)
-        let guid = try SchemaGUID(of: numbered.content, by: operation.guidFormula)
-        if guid != numbered.guid { try requireUnique(guid, for: numbered) }
         let stored = StoredSchema(
-            id: try id(for: numbered), guid: guid, contentGUID: numbered.guid, content: numbered.content, isImported: false)
+            id: try id(for: numbered), guid: numbered.guid, contentGUID: numbered.guid, content: numbered.content, isImported: false)
         return try change(SubjectVersion(number: number, schema: image.schemas[place(stored.id)]?.schema ?? stored), isNew: true)
     }
 
