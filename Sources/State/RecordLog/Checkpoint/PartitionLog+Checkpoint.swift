@@ -15,7 +15,8 @@ extension PartitionLog {
     }
 
     /// Like ``beginCheckpoint(applied:ownerState:)``, but the job encodes the owner's state, so that a large one does not delay the core.
-    /// - Parameter usesPages: whether the cluster has reached `FeatureLevel.checkpointPages`.
+    /// - Parameter usesPages: whether to write only what has changed. Otherwise the manifest holds everything, as for a snapshot that is
+    ///   being received.
     package func beginCheckpoint(
         applied: AppliedPosition, usesPages: Bool, encodeOwnerState: @escaping @Sendable () -> CheckpointBytes
     ) throws(RecordLogError) -> CheckpointJob {

@@ -36,7 +36,7 @@ import Testing
         #expect(try fixture.reopen().ownerState == state(2))
     }
 
-    @Test func belowItsFeatureLevelTheManifestHasTheReleasedFormat() throws { #expect(try version(fixture(usesPages: false)) == 1) }
+    @Test func withoutPagesTheManifestHasTheFirstFormat() throws { #expect(try version(fixture(usesPages: false)) == 1) }
 
     @Test func theManifestMayGrowAndShrink() throws {
         let fixture = try fixture()
