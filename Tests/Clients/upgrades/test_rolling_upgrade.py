@@ -148,3 +148,36 @@ def test_a_node_cannot_hold_a_level_below_that_of_the_last_release(new_node: Cal
     said = node.log.read_text()
     assert "feature-level-max" in said and f"{LAST.feature_level} or more" in said and f"roll through release {LAST.name}" in said, said
     assert not (node.directory / "data").exists()
+
+
+def test_a_majority_of_new_nodes_changes_nothing_beside_a_node_of_a_lower_level(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    old, held = unpack_last_program(tmp_path), {"MARTLET_FEATURE_LEVEL_MAX": str(LAST.feature_level - 1)}
+    cluster = new_cluster(start=False)
+    first, *others = cluster.nodes
+
+    def relaunch(nodes: list[Node], program: str | None, environment: dict[str, str]) -> None:
+        for node in nodes:
+            assert node.stop() == 0
+        for node in nodes:
+            node.program, node.environment = program, environment
+            node.launch()
+
+    relaunch(cluster.nodes, old, held)
+    cluster.wait_healthy()
+    first.martlet("topics", "create", "orders")
+    first.martlet("produce", "orders", stdin="before\n")
+
+    relaunch(others, None, {})
+    for node in others:
+        assert node.says("nothing has changed, and this node serves nothing") and not node.answers(0.2)
+    first.check_alive()
+    relaunch(others, old, held)
+    cluster.wait_healthy()
+    assert feature_level(first) == LAST.feature_level - 1
+    first.martlet("produce", "orders", stdin="between\n")
+
+    assert "stop all nodes and start them with the new release" in others[0].log.read_text()
+    relaunch(cluster.nodes, None, {})
+    cluster.wait_healthy()
+    assert feature_level(first) >= LAST.feature_level
+    assert first.martlet("consume", "orders", "--from", "earliest", "--max", "2").split() == ["before", "between"]
