@@ -50,12 +50,12 @@ package final class ConsumerGroups: CoordinatorLogic {
     ///   - exportsOffsets: whether committed offsets are copied to tiered storage.
     ///   - meter: shared by all shards of the core.
     ///   - load: shared likewise.
-    ///   - catalog: returns the newest metadata. Only the offset history and groups of the consumer protocol need it.
+    ///   - catalog: returns the newest metadata.
     package init(
         settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false,
         meter: RebalanceMeter = RebalanceMeter(), load: HeartbeatLoad = HeartbeatLoad(),
         memory: ShardMemory<GroupFootprint> = ShardMemory(),
-        catalog: @escaping () -> any GroupCatalog = { violated("a shard that reads the cluster's metadata must have a catalog") }
+        catalog: @escaping () -> any GroupCatalog
     ) {
         let state = GroupShardState(
             settings: settings, limits: limits, random: random, meter: meter, memory: GroupMemory(shard: memory),

@@ -33,6 +33,12 @@ import Testing
         return image
     }
 
+    private static func coordinator() -> ConsumerGroups {
+        let metadata = TestMetadata()
+        metadata.ensure(["orders.payments.accepted-v2"])
+        return ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1)) { metadata.catalog }
+    }
+
     private static func name(_ index: Int) -> String { "billing-service-consumers-\(index)" }
 
     private static func commit(_ index: Int, partitions: Int32 = 1) -> OffsetCommitRequest {
@@ -57,9 +63,7 @@ import Testing
 
     @Test func aCommit() throws {
         for partitions: Int32 in [1, 5] {
-            let metadata = TestMetadata()
-            metadata.ensure(["orders.payments.accepted-v2"])
-            let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1)) { metadata.catalog }
+            let logic = Self.coordinator()
             var committed = Self.image()
             logic.lead(committed, at: Instant(nanoseconds: 0), in: TestCluster())
             let requests = (0..<min(Self.groups, 1000)).map { Self.commit($0, partitions: partitions) }
@@ -100,7 +104,7 @@ import Testing
     }
 
     @Test func aFetch() throws {
-        let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1))
+        let logic = Self.coordinator()
         logic.lead(Self.image(), at: Instant(nanoseconds: 0), in: TestCluster())
         let request = OffsetFetchRequest.OffsetFetchRequestGroup.with {
             $0.groupId = Self.name(17)
@@ -154,7 +158,7 @@ import Testing
     }
 
     @Test func aLookAtAllGroups() throws {
-        let logic = ConsumerGroups(settings: GroupSettings(), limits: GroupLimits(), random: SeededRandom(seed: 1))
+        let logic = Self.coordinator()
         var image = Self.image()
         for name in image.groups.names { image.groups[name]?.forgetMembership() }
         logic.lead(image, at: Instant(nanoseconds: 0), in: TestCluster())
