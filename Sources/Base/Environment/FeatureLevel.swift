@@ -60,8 +60,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let consumerProtocol = FeatureLevel(10)
     /// The group coordinator keeps a history of committed offsets.
     public static let offsetHistory = FeatureLevel(10)
-    /// An unclean election of a transaction coordinator fences all its producers, and participants abort hanging transactions.
-    public static let fencingAfterRecovery = FeatureLevel(10)
     /// Nodes remember how far the journals of their peers were durable, and a recovery starts a new cluster epoch.
     public static let journalWitnesses = FeatureLevel(11)
     /// A transaction marker names the transaction that it ends.
@@ -96,8 +94,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let isolatedDeliveries = FeatureLevel(15)
     /// One call carries all markers of a transaction for one node.
     public static let combinedMarkers = FeatureLevel(15)
-    /// A link can have SeaweedMQ as its source.
-    public static let imports = FeatureLevel(15)
     /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.
     public static let publishingPositions = FeatureLevel(15)
     /// New links from SeaweedMQ have `ImportFormat.gateway`, and a promotion can accept what differs from SeaweedMQ.
