@@ -258,7 +258,7 @@ package final class Node: Sendable {
         }
     }
 
-    /// Whether to accept clients: all cores run, the node is registered, and every Raft group with a replica here has a leader.
+    /// Whether to accept clients: all cores run, a majority has confirmed the metadata, and every local Raft group has a leader.
     package var isReady: Bool { obstacle() == nil }
 
     /// Why the node cannot accept clients yet; nil if it can.
@@ -287,19 +287,12 @@ package final class Node: Sendable {
             }
             return "this node is not registered in the cluster yet: that needs a majority of the metadata quorum"
         }
-        // With stale metadata, the node might admit a client whose access has been revoked. If no security settings are at stake, serving
-        // is better than waiting for a majority that may not return.
-        let isGuarded =
-            configuration.authorization != nil || configuration.security.map { image.mayHaveShortfall($0, on: configuration.id) } ?? false
-        guard hasCaughtUp || !isGuarded && (isFull || !needsLeaders) else {
-            if let lost = gateway.recovery.lostMajority { return lost.text }
-            return "this node has not received the latest ACLs and settings yet: a majority of the metadata quorum must be available"
-        }
+        // The others may have deleted records or revoked access since this node stopped. Refused connections do not prove that they are
+        // down, because a firewall refuses them in the same way.
+        guard hasCaughtUp else { return gateway.recovery.lostMajority?.text ?? majorityObstacle }
         // Clients treat a failed authentication as fatal.
         if awaitsFirstUser { return "the first user has not been created yet: that needs a majority of the metadata quorum" }
-        if hasCaughtUp, awaitsClocks.load(ordering: .acquiring) {
-            return "this node has not compared its clock with those of the other nodes yet"
-        }
+        if awaitsClocks.load(ordering: .acquiring) { return "this node has not compared its clock with those of the other nodes yet" }
         // Its other listeners work, so such a node starts. But a rolling restart must not go on to the next one.
         let keyProblems = isServing ? environment.jobs.overdue(in: .tokenKeys).compactMap(\.ownProblem) : []
         if let missing = keyProblems.first(where: { $0.kind == .tokenKeysMissing }) { return missing.text }
@@ -311,6 +304,15 @@ package final class Node: Sendable {
         var open = zip(groups, gateway.leaders.leaders(of: groups)).filter { $1 == nil }.map(\.0)
         if isServing, !open.isEmpty { open = gateway.liveCluster.unavailable(Set(open), in: image) }
         return open.min().map { "\(open.count) Raft groups have no leader, including Raft group \($0)" }
+    }
+
+    /// The obstacle of an intact node that has restarted, and only waits for a majority.
+    package var majorityObstacle: String {
+        let presence = nodes.presence(seenBy: configuration.id)
+        let missing = gateway.metadata.current.nodes.keys.filter { !presence.isHere($0) }.sorted().map { "\($0)" }
+        let reason = "this node has not reached a majority of the metadata quorum since it started, so its data may be outdated"
+        if missing.isEmpty { return reason }
+        return "\(reason). It cannot reach \(missing.count == 1 ? "node" : "nodes") \(missing.joined(separator: ", "))"
     }
 
     private func levelObstacle(_ image: MetadataImage) -> String {

@@ -158,7 +158,8 @@ package struct Server {
         }
         try await waitUntilReady(node) { lost in
             node.gateway.recovery.restrict(true)
-            try await listeners.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, connections: connections)
+            try await listeners.open(
+                node.gateway.connections, withLogins: lost?.survivor == node.configuration.id, connections: connections)
         }
         let inSync = InSyncCheck(node)
         updates.append(await CatchUpProver(check: inSync).start())
@@ -313,8 +314,8 @@ package struct Server {
         }
     }
 
-    /// - Parameter admitOperator: called repeatedly while only `martlet cluster recover` can make the node ready.
-    private func waitUntilReady(_ node: Node, admitOperator: (LostMajority) async throws -> Void) async throws {
+    /// - Parameter admitOperator: called repeatedly while the node waits for a majority, which may be lost.
+    private func waitUntilReady(_ node: Node, admitOperator: (LostMajority?) async throws -> Void) async throws {
         let deadline = ContinuousClock.now + Self.leaderTime
         let began = ContinuousClock.now
         var warnings = 0
@@ -324,7 +325,12 @@ package struct Server {
             if ContinuousClock.now > deadline, node.obstacle(needsLeaders: false) == nil {
                 return logger.warning("accepting clients although \(obstacle)")
             }
-            if let lost = node.gateway.recovery.lostMajority { try await admitOperator(lost) }
+            if let lost = node.gateway.recovery.lostMajority {
+                try await admitOperator(lost)
+            } else if ContinuousClock.now > deadline, obstacle == node.majorityObstacle {
+                node.gateway.recovery.obstacle = obstacle
+                try await admitOperator(nil)
+            }
             // A check visits every partition, and must leave the processor to the elections.
             try await Task.sleep(for: min(.seconds(1), max(.milliseconds(5), checkTime * 10)))
             checked = ContinuousClock.now

@@ -85,7 +85,7 @@ def test_pages_that_wait_in_a_socket_outlive_a_kill_and_a_restart(new_cluster: C
                 victim.kill()
             node.log.unlink()
             node.launch()
-            assert node.says("accepting clients")
+            assert node.says("not accepting clients yet")
             assert b"served" in receiver.recv(queued, socket.MSG_WAITALL)
 
 

@@ -224,7 +224,6 @@ def test_a_rolled_back_node_repairs_itself_beside_a_running_leader(new_cluster: 
 def test_the_only_replica_of_a_partition_stays_offline_after_a_rollback(new_cluster: NewCluster) -> None:
     cluster, values = filled(new_cluster, replicas=1)
     node = cluster.leader("t", 0)
-    # A stop checkpoints the metadata, without which the node would not serve alone.
     node.stop()
     old = shutil.copytree(data(node), node.directory / "snapshot")
     cluster.start()
@@ -233,9 +232,8 @@ def test_the_only_replica_of_a_partition_stays_offline_after_a_rollback(new_clus
     for stopped in sorted(cluster.nodes, key=lambda other: other is not node):
         stopped.stop()
     mount(node, old)
-    node.start()
-    with Wire(node.host, node.port) as wire:
-        assert wire.produce("t", 0, batch([b"unchecked"]))[0] != 0
+    node.launch()
+    assert node.says("has not reached a majority") and not node.answers(1)
     for other in cluster.nodes:
         if other is not node:
             other.launch()

@@ -100,14 +100,16 @@ def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_clust
     lacks = [line for line in log.splitlines() if "lack a majority of their nodes" in line]
     assert len(lacks) == 1 and "nodes 2, 3" in lacks[0] and "t-0" in lacks[0], lacks
 
-    # A restart of the last one changes nothing. (One that is killed knows only of its last checkpoint that all in it is committed.)
+    # After a restart, the node cannot tell stopped peers from a firewall, behind which they may have deleted records.
     assert survivor.stop() == 0
-    survivor.start()
-    wait_for_caretaker(survivor, "t")
-    expect(Kcat(cluster.address), "t")
+    survivor.launch()
+    assert survivor.says("has not reached a majority of the metadata quorum since it started")
+    until("the status names the missing nodes", lambda: "cannot reach nodes 2, 3" in survivor.martlet("cluster", "status", status=1))
+    assert not survivor.answers(1)
 
     # One more is a majority.
     others[0].start()
+    survivor.wait_ready()
     end = time.monotonic() + 20
     while True:
         with Wire(survivor.host, survivor.port) as wire:
@@ -235,7 +237,7 @@ def test_a_cluster_comes_back_from_the_copy_of_one_stopped_node(new_cluster):
     for node in cluster.nodes:
         lose_disk(node)
     copy.rename(data)
-    first.start()
+    first.launch()
     recover_from(first, cluster)
     expect(Confluent(cluster.address), "t")
     assert cluster.committed("g", "t", [0]) == {0: 7}
@@ -267,6 +269,6 @@ def test_a_producer_that_outlives_a_restore_shares_its_id_with_no_new_one(new_cl
     for node in cluster.nodes:
         lose_disk(node)
     copy.rename(data)
-    first.start()
+    first.launch()
     recover_from(first, cluster)
     assert [send(old, 0, b"old"), send(Producer(settings), 0, b"new")] == [0, 1]

@@ -88,7 +88,7 @@ def undone_by_restore(cluster: Cluster) -> Iterator[None]:
     for node in cluster.nodes:
         lose_disk(node)
     copy.rename(data)
-    first.start()
+    first.launch()
     recover_from(first, cluster)
 
 

@@ -130,7 +130,6 @@ struct SecurityTests {
     func aWeakerListenerOfTheSameNameExcludesItsNode(protection: ListenerProtection) throws {
         var cluster = try Cluster([open, open, open])
         let weak = listening(.init("CLIENTS", protection))
-        #expect(cluster.image.mayHaveShortfall(weak, on: NodeID(1)) && !cluster.image.mayHaveShortfall(open, on: NodeID(1)))
         for id: Int32 in 1...2 { try cluster.restart(id, weak) }
         #expect(cluster.excluded == [1, 2])
         cluster.allowDowngrade()
@@ -185,7 +184,6 @@ struct SecurityTests {
         try cluster.restart(1, listening(Self.clients, .init("LOCAL", [], isLoopback: true, isShared: false)))
         #expect(cluster.excluded.isEmpty)
         let exposed = listening(Self.clients, .init("OPEN", []))
-        #expect(cluster.image.mayHaveShortfall(exposed, on: NodeID(1)))
         try cluster.restart(1, exposed)
         #expect(cluster.image.shortfall(ofNode: NodeID(1)) == .unauthenticatedListener(name: "OPEN"))
         cluster.allowDowngrade()

@@ -50,7 +50,7 @@ package enum CloseReason: Error, Hashable, Sendable, CustomStringConvertible {
         case .unservedApi(let key): "API key \(key) is not supported"
         case .unservedVersion(let key, let version): "\(key) v\(version) is not supported"
         case .server(let text), .authentication(let text): text
-        case .awaitingRecovery: "this node accepts no clients until the cluster is recovered"
+        case .awaitingRecovery: "this node accepts no clients until the cluster has a majority, or is recovered"
         case .shutdown: "the node is shutting down"
         }
     }

@@ -33,22 +33,43 @@ package struct RecoveryProbe: Equatable, Sendable {
 
     /// The first report among these nodes, for a caller that reports by itself why an address has failed.
     package static func find(among addresses: [BrokerAddress], _ options: ClientOptions) async -> RecoveryProbe? {
+        await examine(addresses, options).lost
+    }
+
+    /// Why these nodes close their connections, and what to do. Nil if none of them waits for a majority or a recovery.
+    package static func explain(_ addresses: [BrokerAddress], _ options: ClientOptions) async -> String? {
+        let (lost, waiting) = await examine(addresses, options)
+        return lost.map { "\($0.text). \($0.advice)" } ?? waiting?.description
+    }
+
+    private static func examine(_ addresses: [BrokerAddress], _ options: ClientOptions) async
+        -> (lost: RecoveryProbe?, waiting: KafkaClientError?)
+    {
         var options = options
         // A node that waits for the recovery responds at once, and one that hangs has already been waited for.
         options.connectTimeout = min(options.connectTimeout, .seconds(2))
         options.requestTimeout = min(options.requestTimeout, .seconds(2))
+        var waiting: KafkaClientError?
         for address in addresses {
-            do throws(KafkaClientError) { if let lost = try await ask(address, options) { return lost } } catch { continue }
+            do throws(KafkaClientError) { if let lost = try await ask(address, options) { return (lost, nil) } } catch {
+                if error.code == .leaderNotAvailable { waiting = waiting ?? error }
+            }
         }
-        return nil
+        return (nil, waiting)
     }
 
     /// - Returns: nil if the node reports no lost majority.
+    /// - Throws: `LEADER_NOT_AVAILABLE` if the node has restarted, and still waits for a majority.
     package static func ask(_ address: BrokerAddress, _ options: ClientOptions) async throws(KafkaClientError) -> RecoveryProbe? {
         let connection = try await KafkaConnection.connect(to: address, on: MultiThreadedEventLoopGroup.singleton, options: options)
         defer { connection.close() }
         guard connection.versions[.describeQuorum] != nil else { return nil }
-        return RecoveryProbe(try await connection.send(DescribeQuorumRequest.ofMetadata))
+        let response = try await connection.send(DescribeQuorumRequest.ofMetadata)
+        if response.errorCode == .leaderNotAvailable, let reason = response.errorMessage {
+            let advice = "Start the other nodes, with empty data directories where the disks are lost, or fix the network"
+            throw .refused(.leaderNotAvailable, about: "\(address) accepts no clients", detail: "\(reason). \(advice)")
+        }
+        return RecoveryProbe(response)
     }
 }
 

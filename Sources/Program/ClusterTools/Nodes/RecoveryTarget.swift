@@ -24,7 +24,8 @@ package struct RecoveryTarget {
             var failure = KafkaClientError.invalid("no address to connect to was given")
             for address in given {
                 do throws(KafkaClientError) { found.append((address, try await RecoveryProbe.ask(address, options))) } catch {
-                    failure = error
+                    // A node that says what it waits for explains more than one that is down.
+                    if failure.code == nil { failure = error }
                 }
             }
             if let target = RecoveryTarget(found, canWait: ContinuousClock.now < deadline) { return target }

@@ -51,14 +51,6 @@ extension MetadataImage {
         return security.listeners.filter { !settings.offers($0.key, $0.value) }.keys.sorted()
     }
 
-    /// Whether newer metadata than this could forbid the node to serve. A node that restarts must then catch up first.
-    package func mayHaveShortfall(_ settings: NodeSecurity, on node: NodeID) -> Bool {
-        guard security.isEstablished else { return security.nodes.values.contains(where: \.enforcesAcls) }
-        guard let registered = security.nodes[node], !allowsSecurityDowngrade else { return true }
-        if registered.requiresAuthentication, settings.exposedListener != nil { return true }
-        return registered.enforcesAcls && !settings.enforcesAcls || settings.weakListener(comparedTo: registered.sharedListeners) != nil
-    }
-
     /// What a node with these settings allows without an ACL: only what the cluster allows too. nil if it does not enforce ACLs.
     package func exemptions(for settings: NodeSecurity) -> AclExemptions? {
         guard let own = settings.exemptions, let agreed = security.exemptions else { return settings.exemptions }

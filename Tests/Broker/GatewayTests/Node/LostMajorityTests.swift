@@ -40,6 +40,25 @@ import Testing
         #expect(response.nodes.map(\.nodeId) == [2] && response.nodes.first?.listeners.map(\.host) == ["node-2"])
     }
 
+    @Test func aRestartedNodeServesNothingUntilItHasReachedAMajority() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        for id in [1, 2, 3] as [Int32] { try cluster.stop(id) }
+        try cluster.start(1)
+        try cluster.advance(by: .seconds(6))
+        let node = try #require(cluster.members[1]).node
+        let obstacle = try #require(node.obstacle(needsLeaders: false))
+        #expect(obstacle == node.majorityObstacle && obstacle.hasSuffix("It cannot reach nodes 2, 3"))
+
+        node.gateway.recovery.obstacle = obstacle
+        node.gateway.recovery.restrict(true)
+        let response: DescribeQuorumResponse = try cluster.send(DescribeQuorumRequest(), version: 2)
+        #expect(response.errorCode == .leaderNotAvailable && response.errorMessage == obstacle)
+        #expect(try cluster.closesConnection(on: MetadataRequest(), version: 12))
+
+        try cluster.start(2)
+        try cluster.run(until: "node 1 is ready") { node.isReady }
+    }
+
     @Test func aSleepingLearnerWakesWhenItLosesItsLeader() throws {
         let cluster = try ClusterFixture(nodes: 3) { $0.endpoints.append(Endpoint(listener: Endpoint.peers, host: "peer", port: 9094)) }
         try cluster.start(4)

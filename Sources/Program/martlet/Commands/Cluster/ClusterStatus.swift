@@ -41,7 +41,11 @@ struct ClusterStatus: AsyncParsableCommand {
     var mayStop: StopTarget?
 
     func run() async throws {
-        let report = try await cluster.withClient { client in try await Self.report(of: client) }
+        let addresses = try cluster.addresses()
+        let report = try await cluster.withClient { client in
+            if let reason = await Self.obstacle(of: addresses, client) { throw KafkaClientError.invalid(reason) }
+            return try await Self.report(of: client)
+        }
         let refusal = mayStop.flatMap { report.refusal(toStop: $0.id) }
         switch (refusal, output) {
         // "all is well" would read as a verdict on that node.
@@ -54,6 +58,17 @@ struct ClusterStatus: AsyncParsableCommand {
             throw ExitCode(1)
         }
         if mayStop == nil, !report.hasOnlyWarnings { throw ExitCode(1) }
+    }
+
+    /// A node that waits for a majority closes every connection, so retries would only delay its explanation.
+    private static func obstacle(of addresses: [BrokerAddress], _ client: KafkaClient) async -> String? {
+        do throws(KafkaClientError) {
+            _ = try await client.cluster()
+            return nil
+        } catch {
+            guard case .closed = error else { return nil }
+            return await RecoveryProbe.explain(addresses, client.options)
+        }
     }
 
     private static func report(of client: KafkaClient) async throws -> ClusterReport {

@@ -151,8 +151,8 @@ struct ConnectionOptions<File: PropertiesFlag>: ParsableArguments {
             return value
         } catch {
             await client.close()
-            if case .closed? = error as? KafkaClientError, let lost = await RecoveryProbe.find(among: target.addresses, options) {
-                throw KafkaClientError.invalid("\(lost.text). \(lost.advice)")
+            if case .closed? = error as? KafkaClientError, let reason = await RecoveryProbe.explain(target.addresses, options) {
+                throw KafkaClientError.invalid(reason)
             }
             throw (error as? KafkaClientError).map(target.explained) ?? error
         }
