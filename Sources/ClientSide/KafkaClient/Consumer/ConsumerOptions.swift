@@ -1,6 +1,9 @@
 /// The settings of a consumer.
 public struct ConsumerOptions: Sendable {
     /// Where to start in a partition that has no committed offset, or whose position is out of range. If nil, `poll` throws instead.
+    ///
+    /// If the log was truncated below the position, the consumer continues at the first new record. If this is nil, `poll` throws
+    /// `OFFSET_OUT_OF_RANGE` with that offset.
     public var start: OffsetSpec? = .earliest
     /// Skips aborted transactions, and waits for open ones (`isolation.level=read_committed`).
     public var readsCommitted = true

@@ -5,6 +5,10 @@ public struct ConsumedOffsets: Sendable {
     /// The offset of the next record to read, by partition.
     public var offsets: [TopicPartition: Int64]
     let member: Membership
+    let epochs: [TopicPartition: ReadEpochs]
+
+    /// The leader epoch to commit with a partition's offset, which lets the next consumer detect a truncation.
+    func leaderEpoch(of partition: TopicPartition) -> Int32? { offsets[partition].flatMap { epochs[partition]?.epoch(at: $0) } }
 }
 
 /// Consumes records, either from fixed partitions or as a member of a consumer group.
@@ -36,7 +40,7 @@ public actor KafkaConsumer {
     /// The member id and generation of the current assignment; nil if the consumer has to join.
     private var membership: Membership?
     /// The start offsets of partitions without a committed offset. Looking up the latest offset a second time would skip records.
-    private var starts: [TopicPartition: Int64] = [:]
+    var starts: [TopicPartition: Int64] = [:]
     private var isPolling = false
     /// When the lookup of a partition's start offset first and last failed. Used only with ``ConsumerOptions/toleratesOutages``.
     private var failedLookups: [TopicPartition: (first: ContinuousClock.Instant, last: ContinuousClock.Instant)] = [:]
@@ -104,11 +108,15 @@ public actor KafkaConsumer {
     /// - Throws: an error with ``KafkaClientError/isRebalance`` if the group has rebalanced. The records are then delivered again, to this
     ///   member or another.
     public func commit(_ offsets: [TopicPartition: Int64]? = nil) async throws(KafkaClientError) {
-        let consumed = try consumedOffsets()
-        let offsets = offsets ?? consumed.offsets
-        for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) { try check(offset, in: partition) }
+        var consumed = try consumedOffsets()
+        if let offsets { consumed.offsets = offsets }
+        var committed: [TopicPartition: GroupOffset] = [:]
+        for (partition, offset) in consumed.offsets.sorted(by: { $0.key < $1.key }) {
+            try check(offset, in: partition)
+            committed[partition] = GroupOffset(offset: offset, leaderEpoch: consumed.leaderEpoch(of: partition))
+        }
         do throws(KafkaClientError) {
-            try await client.commitOffsets(offsets.mapValues { GroupOffset(offset: $0) }, as: consumed.member)
+            try await client.commitOffsets(committed, as: consumed.member)
         } catch {
             if error.isRebalance, membership == consumed.member { membership = nil }
             throw error
@@ -122,7 +130,7 @@ public actor KafkaConsumer {
         guard let membership else {
             throw .refused(.rebalanceInProgress, about: "the consumer", detail: "it joins the group on its next poll")
         }
-        return ConsumedOffsets(offsets: positions, member: membership)
+        return ConsumedOffsets(offsets: positions, member: membership, epochs: readers.mapValues(\.epochs))
     }
 
     /// Sets the offset at which the next poll continues. In a group, the next rebalance discards this position unless it is committed.
@@ -192,9 +200,9 @@ public actor KafkaConsumer {
         let recently = ContinuousClock.now - .milliseconds(500)
         let missing = assignment.filter { readers[$0] == nil && failedLookups[$0]?.last ?? recently <= recently }
         if missing.isEmpty { return }
-        var offsets = starts
+        var offsets = starts.mapValues { GroupOffset(offset: $0) }
         if let membership {
-            offsets.merge(try await client.committedOffsets(of: membership.group, missing, stable: true).mapValues(\.offset)) { $1 }
+            offsets.merge(try await client.committedOffsets(of: membership.group, missing, stable: true)) { $1 }
         }
         var lookup = AvailableOffsets(client, patience: .zero)
         let begun = try await startOffsets(of: missing.filter { offsets[$0] == nil || outOfRange.contains($0) }, &lookup)
@@ -203,10 +211,10 @@ public actor KafkaConsumer {
         }
         starts.merge(begun) { $1 }
         for partition in missing where readers[partition] == nil && failedLookups[partition] == nil {
-            guard let offset = begun[partition] ?? offsets[partition] else {
+            guard let start = begun[partition].map({ GroupOffset(offset: $0) }) ?? offsets[partition] else {
                 throw .refused(.unknownTopicOrPartition, about: "partition \(partition)", detail: nil)
             }
-            readers[partition] = PartitionReader(partition, at: offset)
+            readers[partition] = PartitionReader(partition, at: start.offset, epoch: start.leaderEpoch)
             outOfRange.remove(partition)
         }
     }

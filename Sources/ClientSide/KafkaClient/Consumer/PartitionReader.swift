@@ -18,13 +18,48 @@ struct PartitionReader {
     /// A node sends empty responses between failing downloads, so only records or the log end show that such errors are over.
     private var storageErrors: (since: ContinuousClock.Instant, areLasting: Bool)?
 
-    init(_ partition: TopicPartition, at offset: Int64) {
+    private(set) var epochs: ReadEpochs
+    /// The leader epoch in which the log is known to contain everything that was read before ``fetchOffset``.
+    var validatedIn: Int32?
+
+    /// - Parameter epoch: the leader epoch of the record before `offset`. Without one, the position cannot be validated.
+    init(_ partition: TopicPartition, at offset: Int64, epoch: Int32? = nil) {
         self.partition = partition
         fetchOffset = offset
+        epochs = ReadEpochs(at: offset, epoch: epoch)
     }
 
     /// The offset of the next record to return.
     var position: Int64 { ready.first?.offset ?? fetchOffset }
+
+    /// The epoch whose end offset must be checked before a fetch from a leader of `leaderEpoch`; nil if there is nothing to check.
+    func epochToValidate(in leaderEpoch: Int32) -> Int32? {
+        leaderEpoch < 0 || leaderEpoch == validatedIn ? nil : epochs.epoch(at: fetchOffset)
+    }
+
+    /// Compares the position with the end of its epoch in the leader's log, as Java's `SubscriptionState.maybeCompleteValidation` does.
+    ///
+    /// - Parameter mayRewind: whether to continue at the first offset that differs, if the log was truncated.
+    /// - Throws: `OFFSET_OUT_OF_RANGE` if the log was truncated and the reader may not rewind, or if the leader does not know the epoch.
+    mutating func validate(against end: OffsetForLeaderEpochResponse.EpochEndOffset, in leaderEpoch: Int32, mayRewind: Bool)
+        throws(KafkaClientError)
+    {
+        let about = "offset \(fetchOffset) of \(partition)"
+        try KafkaClient.check(end.errorCode, about, nil)
+        guard end.endOffset >= 0, end.leaderEpoch >= 0 else {
+            throw .refused(.offsetOutOfRange, about: about, detail: "the log was truncated or replaced at an unknown offset")
+        }
+        if end.endOffset < fetchOffset {
+            guard mayRewind else {
+                let detail = "the log was truncated, and new records begin at offset \(end.endOffset)"
+                throw .refused(.offsetOutOfRange, about: about, detail: detail)
+            }
+            ready = ready.prefix { $0.offset < end.endOffset }
+            fetchOffset = end.endOffset
+            epochs = ReadEpochs(at: fetchOffset, epoch: end.leaderEpoch)
+        }
+        validatedIn = leaderEpoch
+    }
 
     mutating func take(_ count: Int) -> ArraySlice<ConsumerRecord> {
         defer { ready = count < ready.count ? ready.dropFirst(count) : [] }
@@ -56,6 +91,7 @@ struct PartitionReader {
                     }
                 }
                 fetchOffset = max(fetchOffset, header.nextOffset)
+                epochs.note(header.partitionLeaderEpoch, upTo: fetchOffset)
             }
         } catch {
             throw .invalid("partition \(partition) cannot be read at offset \(fetchOffset): \(error)")

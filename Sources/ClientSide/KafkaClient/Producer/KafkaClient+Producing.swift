@@ -124,6 +124,7 @@ extension KafkaClient {
                     .with {
                         $0.partitionIndex = index
                         $0.committedOffset = consumed.offsets[TopicPartition(topic, index)] ?? -1
+                        $0.committedLeaderEpoch = consumed.leaderEpoch(of: TopicPartition(topic, index)) ?? -1
                     }
                 }
             }
