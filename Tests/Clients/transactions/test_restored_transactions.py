@@ -1,7 +1,10 @@
 """A restore or a recovery takes the transaction coordinators back in time, while transactional producers keep running."""
 
 import contextlib
+import pathlib
 import shutil
+import signal
+import subprocess
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -16,7 +19,7 @@ from harness.contents import read_to_end
 from harness.durability import create_topic
 from harness.majority import has_reached, lose_disk, recover_from
 from harness.members import Group
-from harness.node import Node
+from harness.node import Node, binary
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
@@ -334,3 +337,38 @@ def test_consumers_that_know_a_lost_leader_epoch_continue(new_node: Callable[...
             assert java.consumed().count((0, 1)) == 2, "the consumer notices that offset 1 has another record now"
         else:
             assert node.says("--restored")
+
+
+def test_consumers_behind_a_single_address_read_the_records_that_reuse_lost_offsets(new_node: Callable[..., Node], tmp_path: pathlib.Path) -> None:
+    """The consumers are paused until the log has grown past their positions, so only the leader epochs show the loss."""
+    node, printed = new_node(config={"single.address.listeners": "PLAINTEXT"}), tmp_path / "printed"
+    with Group(node, "java", partitions=1, commit="auto") as group, printed.open("w") as output, contextlib.ExitStack() as stack:
+        java = group.member(alone=True)
+        consume = [binary(), "consume", group.topic, "--group", "library", "--follow", "--bootstrap", node.address]
+        library = stack.enter_context(subprocess.Popen(consume, stdout=output))
+        stack.callback(library.kill)
+        java.wait("ready")
+        java.send_command("join")
+        group.wait_shared([java])
+        java.send_command("go")
+
+        def write(prefix: str, count: int) -> list[str]:
+            values = [f"{prefix}-{number}" for number in range(count)]
+            node.martlet("produce", group.topic, stdin="\n".join(values))
+            return values
+
+        def await_consumers(value: str, offset: int) -> None:
+            until(f"the library has read {value}", lambda: value in printed.read_text().split())
+            group.wait_for(f"Java has read offset {offset}", lambda: (0, offset) in group.consumed())
+
+        await_consumers(write("kept", 5)[-1], 4)
+        with undone_by_snapshot(node, declared=True):
+            await_consumers(write("lost", 5)[-1], 9)
+            for process in (java.process, library):
+                process.send_signal(signal.SIGSTOP)
+        new = write("new", 10)
+        for process in (java.process, library):
+            process.send_signal(signal.SIGCONT)
+        await_consumers(new[-1], 14)
+        assert printed.read_text().split()[-10:] == new
+        assert group.consumed()[-10:] == [(0, offset) for offset in range(5, 15)] and group.consumed().count((0, 5)) >= 2

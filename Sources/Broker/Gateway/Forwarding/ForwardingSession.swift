@@ -31,6 +31,7 @@ package final class ForwardingSession {
     /// The connection's latest ConsumerGroupHeartbeat, with the fields that it has omitted.
     var fullHeartbeat: ConsumerGroupHeartbeatRequest?
     var knownEnds = KnownEnds()
+    var epochFence = EpochFence()
     /// Whether requests are forwarded even after a pause of this node, because their client repeats no change through another node.
     var survivesPauses = false
 

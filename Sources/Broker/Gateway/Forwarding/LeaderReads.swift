@@ -60,6 +60,7 @@ final class LeaderReads {
         sources = [:]
         withRecords = []
         session.knownEnds.makeRoom(for: partitions.targets.count)
+        session.epochFence.makeRoom(for: partitions.targets.count)
         for (index, target) in partitions.targets.enumerated() where partitions.readableGroup(at: index) != nil {
             let topic = request.version >= 13 ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
             guard let record = topic?.partitions.dropFirst(Int(target.key.partition)).first else { continue }
@@ -107,6 +108,30 @@ final class LeaderReads {
                 }
                 open -= 1
                 if open == 0 { done(results) }
+            }
+        }
+    }
+
+    /// The client's leader epoch, if it is newer than the one that this node knows. Only such an epoch is passed to a replica, which
+    /// rejects it, and raises its own if the cluster was restored. ``fenceOldEpochs(in:)`` checks the others.
+    func futureEpoch(at index: Int, _ partitions: FetchedPartitions) -> Int32? {
+        let epoch = partitions.targets[index].currentLeaderEpoch
+        guard epoch > 0, let record = records[index], epoch > forwarder.liveCluster.latestEpoch(of: record.group) else { return nil }
+        return epoch
+    }
+
+    /// Call after each read. Fails the partitions that may have been truncated since the client last validated its position.
+    func fenceOldEpochs(in partitions: inout FetchedPartitions) {
+        // A mirror copies the source's epochs, so it must learn of every election.
+        let isMirror = request.clientID?.hasPrefix("martlet-mirror") ?? false
+        for index in partitions.targets.indices {
+            let clientEpoch = partitions.targets[index].currentLeaderEpoch
+            guard clientEpoch >= 0, let group = records[index]?.group else { continue }
+            // A consumer that has moved to a mirror waits past the end, and a promotion can give its offsets to other records.
+            let isPastEnd = partitions.data[index].errorCode.isNone && partitions.offsets[index] > partitions.data[index].highWatermark
+            let epoch = forwarder.liveCluster.latestEpoch(of: group)
+            if !session.epochFence.admits(clientEpoch, to: group, inEpoch: epoch, hidesNextElection: !isMirror && !isPastEnd) {
+                partitions.fail(at: index, with: .fencedLeaderEpoch)
             }
         }
     }
@@ -207,6 +232,7 @@ final class LeaderReads {
             fetch.topics[fetch.topics.count - 1].partitions.append(
                 .with {
                     $0.partition = target.key.partition
+                    $0.currentLeaderEpoch = futureEpoch(at: index, partitions) ?? -1
                     $0.fetchOffset = offset
                     $0.partitionMaxBytes = target.bytesMax
                 })

@@ -7,7 +7,7 @@ import NIOCore
 
 /// The plans of the requests that partition leaders serve, except Fetch (``LeaderReads``).
 ///
-/// An epoch in a request is not checked. Clients of a single-address listener get no epochs, and a relayed request has an old one.
+/// The current leader epoch in a request is not checked: the request goes to the current leader, whichever one the client knows.
 struct PartitionPlans {
     let request: Request
     let metadata: MetadataImage

@@ -41,6 +41,9 @@ package final class LiveCluster: Sendable {
 
     package func highestTerm(of group: RaftGroupID) -> Term { leaderTable.highestTerm(of: group) }
 
+    /// The leader epoch of a partition on a single-address listener: that of its leader, or else of its last one.
+    func latestEpoch(of group: RaftGroupID) -> Int32 { (leader(of: group)?.term ?? max(highestTerm(of: group), Term(1))).leaderEpoch }
+
     private func election(of group: RaftGroupID, among voters: [NodeID], _ presence: Presence) -> LeaderTable.Election? {
         leaderTable.election(of: group, among: voters, presence, patience: peerTable.extraPatience)
     }

@@ -29,10 +29,12 @@ private func produce(_ topic: String, _ partitions: [Int32] = [0], acks: Int16 =
     return request
 }
 
-private func fetch(_ topic: String, _ partitions: [Int32] = [0], from offset: Int64 = 0, waitMs: Int32 = 0) -> FetchRequest {
+private func fetch(_ topic: String, _ partitions: [Int32] = [0], from offset: Int64 = 0, waitMs: Int32 = 0, epoch: Int32 = -1)
+    -> FetchRequest
+{
     var request = FetchRequest.with { ($0.maxWaitMs, $0.minBytes, $0.topics) = (waitMs, 1, [.with { $0.topic = topic }]) }
     request.topics[0].partitions = partitions.map { index in
-        .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes, $0.currentLeaderEpoch) = (index, offset, 1 << 20, 77) }
+        .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes, $0.currentLeaderEpoch) = (index, offset, 1 << 20, epoch) }
     }
     return request
 }
@@ -59,7 +61,7 @@ extension FetchResponse {
             let (client, round) = (try nodes.connect(to: node), Int64(node - 1))
             let metadata = try client.send(MetadataRequest.with { $0.topics = nil }, version: 12)
             #expect(metadata.brokers.map(\.nodeId) == [broker] && metadata.controllerId == broker)
-            #expect(metadata.topics.flatMap(\.partitions).allSatisfy { $0.leaderId == broker && $0.leaderEpoch == -1 })
+            #expect(metadata.topics.flatMap(\.partitions).allSatisfy { $0.leaderId == broker && $0.leaderEpoch >= 0 })
             #expect(try client.send(FindCoordinatorRequest.with { $0.key = "g" }, version: 3).nodeId == broker)
 
             let produced = try client.send(try produce("narrow", [2, 0, 9, 1]), version: 11)
@@ -128,6 +130,47 @@ extension FetchResponse {
         nodes.cluster.isolated = []
         let response = try consumer.receive(ahead)
         #expect(response.codes == [.none] && response.haveRecords == [true])
+    }
+
+    private func epochOfWide(_ client: ClusterConnection) throws -> Int32 {
+        try client.send(MetadataRequest.with { $0.topics = [.with { $0.name = "wide" }] }, version: 12).topics[0].partitions[0].leaderEpoch
+    }
+
+    /// A client that has reconnected may have missed a restore.
+    @Test func anOldLeaderEpochIsFencedUnlessTheConnectionWasReadingBeforeTheElection() throws {
+        let nodes = try SingleAddressCluster()
+        let (leader, entry) = try nodes.roles()
+        let reading = try nodes.connect(to: entry)
+        _ = try reading.send(try produce("wide"), version: 11)
+        let old = try epochOfWide(reading)
+        #expect(try reading.send(fetch("wide", epoch: old), version: 12).haveRecords == [true])
+        try nodes.cluster.stop(leader)
+        try nodes.cluster.advance(by: .seconds(2))
+        let new = try epochOfWide(reading)
+        try #require(new > old)
+
+        #expect(try reading.send(fetch("wide", epoch: old), version: 12).haveRecords == [true])
+        for node in 1...3 as ClosedRange<Int32> where node != leader {
+            let client = try nodes.connect(to: node)
+            for _ in 0..<2 {
+                let fenced = try client.send(fetch("wide", epoch: old), version: 12)
+                #expect(fenced.codes == [.fencedLeaderEpoch] && fenced.haveRecords == [false])
+            }
+            #expect(try client.send(fetch("wide", from: 50, epoch: old), version: 12).codes == [.fencedLeaderEpoch])
+            #expect(try client.send(fetch("wide", epoch: new + 1), version: 12).codes == [.unknownLeaderEpoch])
+            #expect(try client.send(fetch("wide", epoch: new), version: 12).haveRecords == [true])
+        }
+    }
+
+    @Test func aConnectionIsFencedAfterAnUncleanElectionOrIfItWaitedPastTheEnd() {
+        var fence = EpochFence()
+        func admits(_ clientEpoch: Int32, in epoch: Int32, isPastEnd: Bool = false) -> Bool {
+            fence.admits(clientEpoch, to: .metadata, inEpoch: epoch, hidesNextElection: !isPastEnd)
+        }
+        let unclean = [admits(3, in: 3), admits(3, in: 4), admits(3, in: 55), admits(3, in: 55), admits(55, in: 55)]
+        #expect(unclean == [true, true, false, false, true])
+        let promoted = [admits(55, in: 55, isPastEnd: true), admits(55, in: 56), admits(-1, in: 56)]
+        #expect(promoted == [true, false, true])
     }
 
     /// Its successor may have written that offset, and the fetch has no leader epoch that would show it.

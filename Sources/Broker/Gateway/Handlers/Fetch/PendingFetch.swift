@@ -115,6 +115,7 @@ final class PendingFetch: LongPoll {
         let mayWait = message.minBytes > 0 && handler.runtime.now < deadline
         leaderReads.read(after: partitions, bytesMax: bytesMax, mayWait: mayWait) { [self] results in
             for (index, data) in results { partitions.store(data, at: index) }
+            leaderReads.fenceOldEpochs(in: &partitions)
             finishReading(mayRefill: leaderReads.isAllLocal)
         }
         if case .forwarding = state { becomeLongPoll() }
@@ -123,6 +124,7 @@ final class PendingFetch: LongPoll {
     /// The client is probably gone. If it is not, it must not take an empty result that no leader has confirmed for the end of the log.
     private func skipLeaders() {
         leaderReads?.cancel()
+        leaderReads?.fenceOldEpochs(in: &partitions)
         for index in partitions.targets.indices where partitions.readableGroup(at: index) != nil && !partitions.hasRecords(at: index) {
             partitions.fail(at: index, with: .notLeaderOrFollower)
         }
@@ -153,7 +155,7 @@ final class PendingFetch: LongPoll {
         let epoch = partitions.targets[index].currentLeaderEpoch
         var read = ReadRequest(
             offset: partitions.offsets[index], bytesMax: bytesMax, atLeastOneBatch: atLeastOneBatch,
-            currentLeaderEpoch: epoch >= 0 && !reader.isSingleAddress ? epoch : nil)
+            currentLeaderEpoch: reader.isSingleAddress ? leaderReads?.futureEpoch(at: index, partitions) : epoch >= 0 ? epoch : nil)
         read.mayFollow = reader.mayFollow
         read.committedOnly = partitions.isCommittedOnly
         read.sparesMemory = request.connection.coreConnections.responsesAreFull

@@ -10,7 +10,7 @@ struct ReaderPlace {
     /// Nil if the request has no rack id.
     private let rack: String?
     private let listener: String
-    /// Whether the client fetches all partitions from this node, through a single-address listener. It knows no leader epochs.
+    /// Whether the client fetches all partitions from this node, through a single-address listener.
     let isSingleAddress: Bool
 
     init(_ message: FetchRequest, _ request: Request) {

@@ -77,10 +77,11 @@ package struct TopicDescriber: Sendable {
             inSync: offline.isEmpty && lacking.isEmpty ? replicas : replicas.filter { !offline.contains($0) && !lacking.contains($0) },
             offline: offline)
         if isSingleAddress {
-            // The entry node waits for an election itself. Without an epoch, a leader change does not make clients validate their offsets.
+            // The entry node waits for an election itself.
             let isLed = leader != nil || !presence.lacksMajority(members.voters)
             (described.leader, described.error) = isLed ? (NodeID.singleAddress.rawValue, .none) : (-1, .leaderNotAvailable)
-            described.epoch = -1
+            // Also during an election: a client that got no epoch would fetch without one, and could miss a truncation.
+            described.epoch = isLed ? liveCluster.latestEpoch(of: partition.group) : -1
             // This is how tools tell that the election has stalled.
             if leader == nil, isLed { described.inSync = [] }
             return described
