@@ -41,8 +41,8 @@ def pieces(data: bytes) -> list[list]:
 
 
 def contents(directory: pathlib.Path) -> dict[str, dict]:
-    """Every file of a data directory."""
-    files = sorted(path for path in directory.rglob("*") if path.is_file() and path.name != "lock")
+    """Every file of a data directory. With its fingerprint, a node would take the unpacked files for a restored backup."""
+    files = sorted(path for path in directory.rglob("*") if path.is_file() and path.name not in ("lock", "fingerprint"))
     return {str(path.relative_to(directory)): {"size": path.stat().st_size, "pieces": pieces(path.read_bytes())} for path in files}
 
 

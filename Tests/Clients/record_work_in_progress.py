@@ -25,6 +25,8 @@ NOTHING_EXPIRES = ("log.retention.ms=-1", "offsets.retention.minutes=2147483647"
 
 def pack(folders: dict[str, pathlib.Path], path: pathlib.Path) -> None:
     """Keeps hard links, which journal references need."""
+    for folder in folders.values():
+        (folder / "fingerprint").unlink(missing_ok=True)  # With it, a node would take the unpacked files for a restored backup.
     with zstandard.ZstdCompressor(level=19).stream_writer(open(path, "wb")) as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
         for name, folder in folders.items():
             archive.add(folder, name, filter=lambda member: member.replace(uid=0, gid=0, uname="", gname="", deep=False))

@@ -11,6 +11,8 @@ public protocol Disk: Sendable {
     /// The names (not paths) in a directory, sorted by bytes.
     func list(_ directory: String) throws(DiskError) -> [String]
     func exists(_ path: String) throws(DiskError) -> Bool
+    /// What the file system knows about a file apart from its contents; nil for a disk that does not keep that.
+    func identity(ofFile path: String) throws(DiskError) -> FileIdentity?
     /// - Throws: ``DiskError`` of kind `.notFound` if `mode` is not `.create` and there is no such file.
     func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile
     /// Like ``open(_:_:)`` with ``OpenMode/create``, for a caller that must not wait. The disk may use a file that it has created ahead.
@@ -40,6 +42,22 @@ public protocol Disk: Sendable {
     var traffic: DiskTraffic { get }
     /// The bytes per second that background work may write without delaying the journal; nil if there is no limit now. Does not block.
     var backgroundRate: Int64? { get }
+}
+
+/// What tells a file from its copies. The file system assigns these values, and no backup tool can set them.
+public struct FileIdentity: Sendable, Equatable {
+    /// A new file may get the number of a removed one. Some overlay and network file systems renumber all files at each mount.
+    public var inode: UInt64
+    /// When the file was created, in nanoseconds since 1970; nil if the file system does not report it.
+    public var birthTime: Int64?
+    /// When the file's contents, names, owner or mode last changed, in nanoseconds since 1970.
+    public var changeTime: Int64
+
+    public init(inode: UInt64, birthTime: Int64?, changeTime: Int64) {
+        self.inode = inode
+        self.birthTime = birthTime
+        self.changeTime = changeTime
+    }
 }
 
 /// Bytes that have gone to a disk since it was opened.
@@ -165,6 +183,9 @@ extension Disk {
     public func noteDelayedWrite() {}
 
     public func createPromptly(_ path: String) throws(DiskError) -> any DiskFile { try open(path, .create) }
+
+    /// For a disk whose files cannot be copied.
+    public func identity(ofFile path: String) throws(DiskError) -> FileIdentity? { nil }
 
     /// For a disk without hard links. The error is Linux's for such a file system: EPERM.
     public func link(_ path: String, as name: String) throws(DiskError) { throw DiskError(.io(1), operation: "link", path: path) }

@@ -38,6 +38,7 @@ package final class DataDirectoryWatch: Sendable {
             // This fails on a read-only file system, and writes nothing.
             _ = try environment.disk.open(DirectoryIdentity.path, .readWrite)
             state.withLock { $0.failures = 0 }
+            node.restores.renewFingerprintIfDue(flush: node.durableFlush)
         } catch {
             // These errors say nothing about the file system. The node never writes to that file again.
             guard !error.isShortage, !error.isDenied else { return }

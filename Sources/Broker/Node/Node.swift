@@ -35,8 +35,7 @@ package final class Node: Sendable {
     package let peerClient: any PeerClient
     let peerRequests: PeerRequests
     let peerHandlers: PeerHandlerTable
-    /// See ``RestoreNotice``.
-    let restoredAt: WallTime?
+    package let restores: RestoreDetector
     let clockFile: ClockFile?
     let deletedTopics: DeletedTopicTerms
     let shares: NodeShares
@@ -90,7 +89,7 @@ package final class Node: Sendable {
         nodes = PeerTable(
             PeerTiming(
                 configuration.limits.metadata, crashBackoff: configuration.crashBackoff, returnDelay: configuration.leaderReturnDelay))
-        restoredAt = try RestoreNotice.read(from: environment.disk)
+        let restoredAt = try RestoreNotice.read(from: environment.disk)
         deletedTopics = DeletedTopicTerms(environment)
         var random = environment.random(for: "node")
         identity = try DirectoryIdentity.establish(
@@ -142,6 +141,7 @@ package final class Node: Sendable {
         let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))
         self.history = history
         gate = PeerGate(history.ledger.current)
+        restores = RestoreDetector(restoredAt: restoredAt, history: history, environment: environment)
         metadataCheckpoint = try history.readCheckpoint { () throws(ImageCheckpointError) in
             try MetadataCheckpoint.read(from: environment.disk, directory: MetadataMachine.directory)
         }
@@ -152,7 +152,6 @@ package final class Node: Sendable {
         let client = JournalListener(inboxes: replicationInboxes, environment: environment)
         var refusal: StartError?
         let hasCheckpoint = metadataCheckpoint != nil
-        let restoredAt = restoredAt
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
@@ -172,6 +171,7 @@ package final class Node: Sendable {
         }
         if let refusal { throw refusal }
         history.ledger.saveOrWarn()
+        restores.start()
         // Before the late clock stamps anything.
         if environment.clock.hasGoneBack { clockFile?.save() }
         shares.manifestReserve.restock(in: environment)
@@ -336,8 +336,9 @@ package final class Node: Sendable {
     /// - Parameter deadline: partitions that have not begun by then are left to the journal.
     package func checkpointAll(until deadline: Instant = .distantFuture, _ done: @escaping @Sendable () -> Void) {
         let counter = Counter(open: replicationInboxes.count + 1, done: done)
-        environment.backgroundLane.run { [history, deletedTopics, clockFile, environment] in
+        environment.backgroundLane.run { [history, restores, deletedTopics, clockFile, environment] in
             history.ledger.saveOrWarn()
+            restores.renewFingerprint()
             clockFile?.save()
             deletedTopics.save(environment)
             counter.count()

@@ -19,6 +19,7 @@ extension DiskImage {
         next.nextNode = nextNode
         next.nextMove = nextMove
         next.badSectors = badSectors
+        next.inodes = inodes
         var waiting = [0]
         while let node = waiting.popLast() {
             let names = directories[node]?.durable ?? [:]

@@ -22,6 +22,7 @@ struct DiskImage: Sendable {
     /// The bits that ``SimulatedDisk/damage(_:at:xor:)`` has flipped, oldest first.
     var flips: [(node: Int, position: Int, mask: UInt8)] = []
     var badSectors = BadSectors()
+    var inodes: InodeModel?
     /// Set after a power loss or a kill. All calls on this incarnation then fail.
     var dead = false
     /// The path of the change during which ``DiskFaults/changesUntilKill`` ran out.

@@ -40,6 +40,15 @@ package final class SimulatedDisk: Disk {
         try image.withLock { image throws(DiskError) in try image.exists(path) }
     }
 
+    package func identity(ofFile path: String) throws(DiskError) -> FileIdentity? {
+        try image.withLock { image throws(DiskError) -> FileIdentity? in
+            guard let inodes = image.inodes else { return nil }
+            try image.requireAlive("stat", path)
+            guard let node = image.node(at: path) else { throw DiskError(.notFound, operation: "stat", path: path) }
+            return inodes.identity(of: node)
+        }
+    }
+
     package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         openObserver.withLock { $0 }?(path)
         try requireResources("open", path, opens: true, creates: mode == .create)
@@ -143,6 +152,19 @@ package final class SimulatedDisk: Disk {
 
     /// A second disk in the state that ``kill()`` would leave now. This disk goes on working.
     package func clone() -> SimulatedDisk { SimulatedDisk(image.withLock { $0 }).kill() }
+
+    /// What the file system reports about its files. Without a model it reports nothing, and a node cannot notice a copy.
+    package var inodes: InodeModel? {
+        get { image.withLock { $0.inodes } }
+        set { image.withLock { $0.inodes = newValue } }
+    }
+
+    /// A copy of all files on another disk, as `tar` or `cp -a` creates it. This disk goes on working.
+    package func copyFiles() -> SimulatedDisk {
+        let copy = clone()
+        copy.inodes?.copies += 1
+        return copy
+    }
 
     /// Schedules a power loss in the middle of a change. The next `count` changes (writes, syncs, name changes) succeed, the one after
     /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk. It replaces a scheduled kill.

@@ -456,6 +456,7 @@ def test_nodes_that_are_restored_from_snapshots_of_different_ages_continue_from_
     cluster.end()
     for node, old in zip(cluster.nodes, snapshots, strict=True):
         mount(node, old)
+        (data(node) / "fingerprint").unlink()  # A node cannot tell a snapshot of its volume from the original.
         node.martlet("cluster", "recover", "--execute", "--restored", str(data(node)))
     for node in cluster.nodes[:2]:
         node.launch()

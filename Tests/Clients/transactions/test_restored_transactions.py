@@ -246,7 +246,7 @@ def test_a_recovery_of_partitions_commits_neither_aborted_nor_incomplete_transac
 
 
 @contextlib.contextmanager
-def undone_by_snapshot(node: Node, *, declared: bool) -> Iterator[None]:
+def undone_by_copy(node: Node, *, as_snapshot: bool = False, declared: bool = False) -> Iterator[None]:
     """Copies a single node's directory before the block, and starts the node from that copy after it."""
     data, copy = node.directory / "data", node.directory / "copy"
     assert node.stop() == 0
@@ -255,6 +255,8 @@ def undone_by_snapshot(node: Node, *, declared: bool) -> Iterator[None]:
     yield
     lose_disk(node)
     copy.rename(data)
+    if as_snapshot:
+        (data / "fingerprint").unlink()  # A node cannot tell a snapshot of its volume from the original.
     if declared:
         node.martlet("cluster", "recover", "--execute", "--restored", str(data))
     node.start()
@@ -283,7 +285,7 @@ def test_a_transaction_that_spans_the_restore_of_a_single_node_cannot_commit(new
         clients = [stack.enter_context(running(kind(node, name))) for kind, name in names.items()]
         for client in clients:
             client.do("begin", "write kept", "commit", "begin", "write debit")
-        with undone_by_snapshot(node, declared=True):
+        with undone_by_copy(node):
             for client in clients:
                 client.do("write credit")
         for client in clients:
@@ -325,7 +327,7 @@ def test_consumers_that_know_a_lost_leader_epoch_continue(new_node: Callable[...
         for group in (java, librdkafka):
             group.working(1)
         write_and_await(0)
-        with undone_by_snapshot(node, declared=declared):
+        with undone_by_copy(node, as_snapshot=True, declared=declared):
             assert node.stop() == 0
             node.start()
             write_and_await(1)

@@ -1,8 +1,11 @@
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import PeerCalls
 import Replication
+import Storage
+import TransactionCoordinator
 
 /// Tells the other nodes how far this node's journal is durable, and checks what they remember of it. Runs on the home core.
 final class HistoryExchange: CoreService {
@@ -18,6 +21,9 @@ final class HistoryExchange: CoreService {
     private var checked: Set<NodeID> = []
     private var sent: [NodeID: (own: JournalWitness?, at: Instant)] = [:]
     private var gatherEnd: Instant?
+    /// Nil unless the data directory is a copy that awaits a peer's confirmation. The node checks no peer until then, so the gate stays
+    /// closed at both ends.
+    private var confirmation: CopyConfirmation?
     /// Whether the Raft groups whose only voter is this node may lead.
     private var soleVotersMayLead: Bool
     /// The peers whose last report a stopping node awaits. Nil until it stops.
@@ -36,6 +42,7 @@ final class HistoryExchange: CoreService {
         self.node = node
         self.heartbeats = heartbeats
         soleVotersMayLead = !node.gate.isEnabled
+        if node.restores.awaitsConfirmation { confirmation = CopyConfirmation(of: node.identity.voter, node.history.ledger.current) }
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -45,12 +52,26 @@ final class HistoryExchange: CoreService {
     func turn(at now: Instant) -> Instant? {
         if let peer = peerAtUnsupportedLevel { stop(beside: peer) }
         if heartbeats.didBeat { exchange(at: now) }
+        if confirmation != nil {
+            // The only voter needs no peer to serve, so it cannot wait for one forever.
+            if isSoleMetadataVoter { confirmation?.startDeadline(at: now) }
+            guard let deadline = confirmation?.deadline, now >= deadline else { return confirmation?.deadline }
+            conclude(.unconfirmed)
+        }
         guard gatherEnd != .distantFuture, node.gate.expectsReports else { return nil }
         let end = gatherEnd ?? (node.gate.isEnabled && ledger.current.peers.isEmpty ? now : now + Self.gatherTime)
         gatherEnd = now < end ? end : .distantFuture
         guard now >= end else { return end }
         clear(nil)
         return nil
+    }
+
+    private func conclude(_ verdict: CopyConfirmation.Verdict) {
+        confirmation = nil
+        switch verdict {
+        case .witnessed(let peer): node.restores.noteWitness(peer)
+        case .unconfirmed: node.assumeRestore()
+        }
     }
 
     /// This node cannot be checked, and may be a backup that would acknowledge writes beside the cluster.
@@ -102,8 +123,10 @@ final class HistoryExchange: CoreService {
     private func report(to peer: NodeID) {
         let known = ledger.current
         let hasChecked = checked.contains(peer)
+        // What a copy remembers may be as outdated as the peer's files, so it neither confirms nor refutes them.
+        let remembered = confirmation == nil ? known.witness(of: peer) : nil
         let report = HistoryReport(
-            sender: own, own: hasChecked ? progress : nil, remembered: known.witness(of: peer), retired: known.retired,
+            sender: own, own: hasChecked ? progress : nil, remembered: remembered, retired: known.retired,
             hasChecked: hasChecked, wantsReply: !node.gate.hasCleared(peer) || awaitedAtStop?.contains(peer) == true)
         sent[peer] = (report.own, context.environment.clock.now)
         node.peerClient.notify(peer, of: report)
@@ -133,6 +156,10 @@ final class HistoryExchange: CoreService {
         ledger.update { $0.isWitnessed = true }
         ClusterEpoch(node).retire(report.retired)
         guard !report.retired.contains(own) else { return context.environment.crash(StartError.retiredDirectory.description) }
+        if confirmation != nil {
+            guard let verdict = confirmation?.receive(report.remembered, from: peer, at: context.environment.clock.now) else { return }
+            conclude(verdict)
+        }
         if let remembered = report.remembered, remembered.voter == own,
             !ledger.current.covers(remembered, flush: node.durableFlush)
         {
@@ -166,6 +193,25 @@ extension Node {
         // Raft messages take the same inbox, so none overtakes this.
         for inbox in replicationInboxes { inbox.post { $0.quarantine.addAll() } }
         history.ledger.saveOrWarn()
+    }
+
+    /// Handles a copied data directory that no peer has confirmed. No replica has led or voted since the start.
+    fileprivate func assumeRestore() {
+        let time = restores.assumeRestore()
+        for inbox in inboxes {
+            inbox.post { core in
+                for group in core.replication.groups { core.engine.partition(group)?.noteRestore(at: time) }
+                for shard in core.gateway.transactions.all { shard.logic.recoveryFence.restoredAt = time }
+            }
+        }
+        // The nodes' copies may differ in age, so each Raft group continues from the newest.
+        history.noteSuspectedRestore()
+        for inbox in replicationInboxes {
+            inbox.post { [history] core in
+                for group in core.groups where !core.quarantine.contains(group) { core.quarantine.add(group, history.loss(of: group)) }
+            }
+        }
+        restores.renewFingerprint()
     }
 
     func releaseSoleVoters() { for inbox in replicationInboxes { inbox.post { $0.quarantine.releaseSoleVoters() } } }

@@ -53,6 +53,8 @@ package final class NodeHistory: Sendable {
 
     /// Whether there is no other node to repair from.
     private var isAlone: Bool { !hasPeers || hasOneFounder && !ledger.current.isWitnessed }
+    /// Whether another node may remember how far this node's journal was durable.
+    var mayHaveWitnesses: Bool { hasPeers && ledger.current.isWitnessed && !(hasOneFounder && ledger.current.peers.isEmpty) }
     /// Whether the node may start with less than it has acknowledged.
     private var mayLose: Bool { acceptsDataLoss || hasPeers && ledger.current.isWitnessed }
     /// Whether the operator has consented to unclean elections on a node without peers.
@@ -107,6 +109,11 @@ package final class NodeHistory: Sendable {
         environment.log(.error, "this node has lost data that it acknowledged: \(evidence). \(next)")
         beginRecovery { $0.begin(JournalWitness(voter: own, run: max(runOfNow, run &+ 1), flush: flush), after: .proven) }
     }
+
+    /// Records that the data directory may be an outdated copy. The caller puts the open replicas into quarantine.
+    ///
+    /// Unlike a restore that the operator has declared, this does not excuse what other nodes remember: they can still prove a loss.
+    func noteSuspectedRestore() { beginRecovery { $0.loss = max($0.loss, .suspected) } }
 
     /// Reads the checkpoint of the metadata or of a coordinator shard. A damaged one counts as missing.
     func readCheckpoint<Value>(_ read: () throws(ImageCheckpointError) -> Value?) throws(StartError) -> Value? {

@@ -1,10 +1,10 @@
 package import Environment
 
-/// The file with which an operator declares that a data directory was restored from a backup, and when.
+/// The file that says that a data directory was restored from a backup, and when. ``RestoreDetector`` writes it after a copy of the files,
+/// and the operator after a rollback of the volume.
 ///
-/// A node cannot tell such a restore from a restart if no peer remembers more. With the notice, its partitions skip the leader epochs that
-/// they may have had, and its transaction coordinators fence the producers from before that time. Doing either again changes nothing, so
-/// the file stays, and a crash cannot leave the work half done.
+/// With the notice, the node's partitions skip the leader epochs that they may have had, and its transaction coordinators fence the
+/// producers from before that time. Doing either again changes nothing, so the file stays, and a crash cannot leave the work half done.
 package enum RestoreNotice {
     package static let path = "restored"
     private static let prefix = "martlet-restored 1\ntime-ms "

@@ -110,7 +110,7 @@ final class CoordinatorHost: CoreService {
         let logic = Transactions(
             settings: settings, producerIDs: CoreProducerIDs(gateway: gateway),
             memory: .limited(for: "a transactional id", by: node.transactionBudget, on: node))
-        logic.recoveryFence.restoredAt = node.restoredAt
+        logic.recoveryFence.restoredAt = node.restores.restoredAt
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), cluster: cluster,
             performer: TransactionMarkerSender(context), environment: node.environment)

@@ -89,7 +89,7 @@ package struct CoreContext {
     package var hasCaughtUp: Bool { node.hasCaughtUp }
     var isRegistered: Bool { node.isRegistered }
     package var hadEarlierLife: Bool { node.hadEarlierLife }
-    package var restoredAt: WallTime? { node.restoredAt }
+    package var restoredAt: WallTime? { node.restores.restoredAt }
     package var imageAtStart: MetadataImage? { node.metadataCheckpoint?.image }
     var founders: [VoterID] { node.founders }
     var acquaintances: [VoterID] { node.acquaintances }

@@ -70,6 +70,19 @@ package final class PosixDisk: Disk {
         throw .last("look up", path)
     }
 
+    package func identity(ofFile path: String) throws(DiskError) -> FileIdentity? {
+        var status = stat()
+        guard fstatat(root.number, path, &status, 0) == 0 else { throw .last("look up", path) }
+        // Old container runtimes reject `statx`, and some file systems report a birth time of zero.
+        var extended = martlet_file_status()
+        let result = statx(root.number, path, 0, martlet_birth_time, &extended)
+        let hasBirthTime = result == 0 && extended.mask & martlet_birth_time != 0 && extended.birth_seconds > 0
+        let second: Int64 = 1_000_000_000
+        let birthTime = Int64(extended.birth_seconds) &* second &+ Int64(extended.birth_nanoseconds)
+        let changeTime = Int64(status.st_ctim.tv_sec) &* second &+ Int64(status.st_ctim.tv_nsec)
+        return FileIdentity(inode: UInt64(status.st_ino), birthTime: hasBirthTime ? birthTime : nil, changeTime: changeTime)
+    }
+
     package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         let flags =
             switch mode {

@@ -4,7 +4,7 @@ import Replication
 
 /// Raises a partition's leader epoch when clients insist on one that it has never had. There is one instance per core.
 ///
-/// That happens after a restore that nobody has declared, and after a topic is recreated. Clients ignore metadata with a lower epoch than
+/// That happens after an undeclared rollback of disks, and after a topic is recreated. Clients ignore metadata with a lower epoch than
 /// they have seen, and would retry for ever. A client may also lie, so the new epoch is bounded, and it causes at most one election per
 /// replica and node start.
 package final class FutureLeaderEpochs {
@@ -53,7 +53,7 @@ package final class FutureLeaderEpochs {
             guard isConfirmed, state.leadership === leadership, state.replica.renewLeadership(after: term) else { return }
             self?.raised.insert(state.group)
             let restoreAdvice =
-                " If the cluster was restored from a backup instead, its transactional producers are not fenced: stop all nodes, "
+                " If the cluster was restored from disk snapshots instead, its transactional producers are not fenced: stop all nodes, "
                 + "and run `martlet cluster recover --execute --restored DATA_DIR` on each."
             state.environment.log(
                 .warning,

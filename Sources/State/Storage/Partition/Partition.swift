@@ -110,6 +110,9 @@ package final class Partition {
         lostTermMax = restoredAt.map(Term.init(afterLossAt:)) ?? .zero
     }
 
+    /// For a restore that the node finds after it has opened the replica. Call it before the replica leads.
+    package func noteRestore(at time: WallTime) { lostTermMax = Term(afterLossAt: time) }
+
     /// Continues the file from which the image has got its tables. Call it before the replica is added to its core.
     package func continueTables(in file: TableFile?) { state.tableFile = file }
 

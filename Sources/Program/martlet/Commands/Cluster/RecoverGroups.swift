@@ -26,8 +26,9 @@ struct RecoverGroups: AsyncParsableCommand {
 
             --bootstrap may name any node. A node that has lost its data directs the command to the node with the most complete copy.
 
-            After you restore a single node, or every node from its own snapshot, run the command with --restored for each data \
-            directory before you start any node. The nodes then fence the transactional producers and raise the leader epochs.
+            After you roll back the volumes of all nodes to snapshots, run the command with --restored for each data directory before \
+            you start any node. The nodes then fence the transactional producers and raise the leader epochs. A node whose files \
+            were copied from a backup does that by itself.
 
             EXAMPLES
               martlet cluster recover
@@ -40,7 +41,8 @@ struct RecoverGroups: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Only TOPIC or TOPIC:PARTITION,...; may be repeated.", valueName: "topic")) var topic: [TopicSelection] = []
 
-    @Option(help: ArgumentHelp("A stopped node's data directory that was restored from a backup; may be repeated.", valueName: "directory"))
+    @Option(
+        help: ArgumentHelp("A stopped node's data directory that was restored from a snapshot; may be repeated.", valueName: "directory"))
     var restored: [String] = []
 
     @OptionGroup var mode: ExecutionFlags
