@@ -23,6 +23,28 @@ package protocol SchemaService: AnyObject, SharedPart {
 
     /// The current versions of a topic's two subjects. It parses them, so call it on a worker thread.
     func gatewaySchemas(ofTopic topic: String) throws -> GatewaySchemas
+
+    /// Looks up another registry's versions in this node's copy. The result has their order. Call it on a worker thread.
+    func compare(_ versions: [SourceSchema]) -> [SourceSchema.Standing]
+}
+
+/// A version in the schema registry of a link's source.
+package struct SourceSchema: Sendable {
+    package enum Standing: Sendable {
+        case present, missing
+        /// This cluster has given its id to a different schema.
+        case conflicting
+    }
+
+    package var subject: String
+    package var id: Int32
+    package var guid: String
+
+    package init(subject: String, id: Int32, guid: String) {
+        self.subject = subject
+        self.id = id
+        self.guid = guid
+    }
 }
 
 extension GatewayShared {

@@ -28,6 +28,8 @@ final class TestRegistry {
     private(set) var log: [(key: String, value: String?)] = []
     var clock = StoppedClock()
     var epoch: Int32 = 1
+    var copies = CopiedRecords.none
+    private var skipped = CopiedRecords.none
     var issuesConfluentGUIDs = true
     var access = RegistryAccess.unrestricted
     let parser: ParsedSchemas
@@ -71,10 +73,12 @@ final class TestRegistry {
         let operation = RegistryOperation(request, access: access, image: image, parser: parser, clock: clock)
         guard request.isWrite else { return operation.immediateResponse() ?? operation.response(clusterID: "c") }
         while true {
-            var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: false, parser: parser, clock: clock)
+            var batch = RegistryBatch(
+                after: image, epoch: epoch, isClusterRestored: false, copies: copies, skipped: skipped, parser: parser, clock: clock)
             batch.issuesConfluentGUIDs = issuesConfluentGUIDs
             let response = batch.add(request, access: access)
             try append(batch.reservations + batch.records)
+            skipped = copies
             if let response { return response }
             pass(milliseconds: 100)
         }

@@ -84,12 +84,15 @@ struct FindingCode {
     /// A topic has settings or values that Martlet does not support. It blocks a planned promotion without `--ignore-clients`. Remedy:
     /// Delete them on the source. If its applications do not depend on them and nothing else blocks, add `--ignore-clients`.
     static let settingNotCopied = Self("setting-not-copied", .warning)
-    /// The source has a schema registry's topic, which the link does not copy. Remedy: To use this cluster's registry, run `martlet schemas
-    /// import` before consumers move.
+    /// The source has the topic of an external schema registry, which the link does not copy. Remedy: To use this cluster's registry, run
+    /// `martlet schemas import` before consumers move.
     static let schemasNotCopied = Self("schemas-not-copied", .note)
-    /// A topic validates its records, but this cluster has no schemas. It blocks a planned promotion. Remedy: Run `martlet schemas import`,
-    /// or turn the validation off.
+    /// This cluster lacks schemas of a Martlet source, or cannot read them, or has none for a topic that validates its records. It blocks a
+    /// planned promotion and a reversal. Remedy: Run `martlet schemas import`. The link's user needs Read on the source's subjects.
     static let schemasMissing = Self("schemas-missing", .warning)
+    /// This cluster and a Martlet source have different schemas with the same id. It also blocks the creation of the link. Remedy: Run
+    /// `martlet schemas import --context`.
+    static let schemasDiffer = Self("schemas-differ", .blocker)
 
     // MARK: - Imports from SeaweedMQ
 

@@ -113,11 +113,13 @@ final class LinkSession {
     let source: LinkSource
     let topics: TopicFollower
     let access: AccessFollower
+    let schemas: SchemaFollower
     let groups: GroupFollower
     let phases: PhaseDriver
     let transactions: TransactionCopier
     let topicJob: RecurringJob
     let accessJob: RecurringJob
+    let schemaJob: RecurringJob
     let groupJob: RecurringJob
     let phaseJob: RecurringJob
     let aftercareJob: RecurringJob
@@ -128,9 +130,11 @@ final class LinkSession {
         source = LinkSource(name: link.name, context: context, client: context.connect(link.settings, clusterID: link.sourceClusterID))
         topics = TopicFollower(source)
         access = AccessFollower(source)
+        schemas = SchemaFollower(source, topics: topics)
         groups = GroupFollower(source)
         topicJob = RecurringJob(context, round: topics.round)
         accessJob = RecurringJob(context, round: access.round)
+        schemaJob = RecurringJob(context, round: schemas.round)
         groupJob = RecurringJob(context, round: groups.round)
         transactions = TransactionCopier(source)
         aftercareJob = RecurringJob(context, round: PromotionAftercare(source: source, transactions: transactions).round)
@@ -140,10 +144,17 @@ final class LinkSession {
         healthJob = RecurringJob(context, round: health.round)
     }
 
+    /// Lists the source's schemas again, and compares them.
+    func checkSchemas(of topics: [LinkedTopic], _ severity: MirrorFinding.Severity, done: @escaping ([MirrorFinding]) -> Void) {
+        guard source.link?.isSourceMartlet == true else { return done([]) }
+        schemas.isUrgent = true
+        schemaJob.runSoon { [schemas] in schemas.findings(about: topics, severity, done: done) }
+    }
+
     func stop() {
         groups.stop()
         health.stop()
-        for job in [topicJob, accessJob, groupJob, phaseJob, aftercareJob, healthJob] { job.stop() }
+        for job in [topicJob, accessJob, schemaJob, groupJob, phaseJob, aftercareJob, healthJob] { job.stop() }
         source.client.close()
     }
 }

@@ -16,6 +16,12 @@ package struct LinkLimits: FeatureLimits {
     package var groupWaitMax: Duration = .seconds(300)
     /// How often ACLs and quotas are copied.
     package var accessInterval: Duration = .seconds(15)
+    /// How often the schemas of a Martlet source are listed. A planned promotion lists them again.
+    package var schemaInterval: Duration = .seconds(60)
+    /// The versions that one request lists. The others follow.
+    package var schemasPerPage = 1000
+    /// With more versions than these, a source's schemas are reported as not compared.
+    package var schemasMax = 500_000
     /// How often the controller checks a promotion's progress.
     package var pollInterval: Duration = .milliseconds(25)
     /// For requests to the source, and for calls to other nodes.

@@ -125,6 +125,16 @@ package final class RegistryGate: SchemaService {
 
     package func gatewaySchemas(ofTopic topic: String) throws -> GatewaySchemas { try parser.gatewaySchemas(ofTopic: topic, in: image) }
 
+    package func compare(_ versions: [SourceSchema]) -> [SourceSchema.Standing] {
+        let image = image
+        return versions.map { version in
+            guard let found = ForeignSchema(subject: version.subject, id: version.id, guid: version.guid, in: image) else {
+                return .missing
+            }
+            return found.isPresent ? .present : found.isIDTaken ? .conflicting : .missing
+        }
+    }
+
     package func operation(_ request: RegistryRequest, of caller: RegistryCaller) -> RegistryOperation {
         RegistryOperation(request, access: access(of: caller), image: image, parser: parser, clock: localNode.environment.clock)
     }

@@ -107,8 +107,8 @@ final class RegistryUpkeep {
         _ = runtime.setTimer(at: runtime.now + pause) { [weak self] in
             guard let self else { return }
             if log.leader == context.nodeID, prohibition == nil {
-                // After a loss, ids are saved up from the time of the marker, so it does not wait for a write.
-                if gate.image.marker?.leader.epoch != follower.epoch { writer.writeBatch() }
+                // After a loss or a promotion, ids are saved up from the time of the marker, so it does not wait for a write.
+                if writer.needsMarker { writer.writeBatch() }
                 startArchiving()
             }
             follower.refresh()

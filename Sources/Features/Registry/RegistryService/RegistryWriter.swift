@@ -31,6 +31,10 @@ final class RegistryWriter {
     /// The senders' ``RegistryGate`` limits its length.
     private var queue: [Write] = []
     private var isWriting = false
+    /// The copies whose ids the last committed batch has skipped.
+    private var skipped = CopiedRecords.none
+    /// Finding them reads all topics, and the upkeep asks every second.
+    private var knownCopies: (version: UInt64?, copies: CopiedRecords) = (nil, .none)
 
     init(_ context: CoreContext, gate: RegistryGate, follower: RegistryFollower) {
         self.context = context
@@ -40,6 +44,20 @@ final class RegistryWriter {
     }
 
     private var runtime: CoreRuntime { context.gateway.runtime }
+
+    private var copies: CopiedRecords {
+        let metadata = context.gateway.metadata
+        let mirrors = metadata.mirrors
+        guard mirrors.hasLinks || mirrors.adoptions > 0 else { return .none }
+        if knownCopies.version != metadata.version {
+            let follows = metadata.topics.values.contains { mirrors[$0.id]?.phase.followsSource == true }
+            knownCopies = (metadata.version, follows ? .arriving : .complete(adoptions: mirrors.adoptions))
+        }
+        return knownCopies.copies
+    }
+
+    /// Whether the next batch begins with a marker.
+    var needsMarker: Bool { gate.image.marker?.leader.epoch != follower.epoch || copies != skipped }
 
     func submit(_ request: RegistryRequest, from caller: RegistryCaller, respond: @escaping @Sendable (RegistryResponse?) -> Void) {
         queue.append(Write(request: request, access: gate.access(of: caller), deadline: runtime.now + Self.queueTimeMax, respond: respond))
@@ -70,8 +88,11 @@ final class RegistryWriter {
         let image = gate.image
         let parser = gate.parser
         let isRestored = image.marker == nil && log.isClusterRestored
-        runtime.runOnLane(log.lane) { environment in
-            var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: isRestored, parser: parser, clock: environment.clock)
+        let copies = copies
+        runtime.runOnLane(log.lane) { [skipped] environment in
+            var batch = RegistryBatch(
+                after: image, epoch: epoch, isClusterRestored: isRestored, copies: copies, skipped: skipped, parser: parser,
+                clock: environment.clock)
             var responses: [RegistryResponse?] = []
             for write in writes {
                 responses.append(batch.isFull && !responses.isEmpty ? nil : batch.add(write.request, access: write.access))
@@ -80,28 +101,31 @@ final class RegistryWriter {
             let appends = batch.encoded().map {
                 AppendBatch(bytes: $0.bytes, recordCount: $0.recordCount, maxTimestamp: time, currentLeaderEpoch: epoch)
             }
-            return (responses, appends, batch.image.marker?.idFloor ?? 0)
+            return (responses, appends, batch.followsLoss ? batch.image.marker?.idFloor ?? 0 : 0)
         } done: { [weak self] (responses: [RegistryResponse?], appends: [AppendBatch], idFloor: Int32) in
             guard let self else { return }
             invariant(responses.count == writes.count, "each write must be decided or queued again")
             queue.insert(contentsOf: zip(writes, responses).filter { $1 == nil }.map(\.0), at: 0)
             let decided = zip(writes, responses).filter { $1 != nil }
-            commit(appends, to: group, of: decided, skippingTo: idFloor > image.marker?.idFloor ?? 0 ? idFloor : nil)
+            commit(appends, to: group, of: decided) { [weak self] in
+                self?.skipped = copies
+                guard idFloor > image.marker?.idFloor ?? 0 else { return }
+                let text = "the schema registry may have lost its newest schemas in a restore or a recovery"
+                self?.context.environment.log(.warning, "\(text): new ids continue from \(idFloor)")
+            }
         }
     }
 
     /// Appends each batch after the previous one is committed.
-    private func commit(_ batches: [AppendBatch], to group: RaftGroupID, of decided: [(Write, RegistryResponse?)], skippingTo id: Int32?) {
+    private func commit(
+        _ batches: [AppendBatch], to group: RaftGroupID, of decided: [(Write, RegistryResponse?)], committed: @escaping () -> Void
+    ) {
         guard let batch = batches.first else { return finish(decided) }
         log.append(batch, to: group) { [weak self] result in
             guard let self else { return }
             if case .failure(let error) = result { return fail(decided, with: error) }
-            guard batches.count == 1 else { return commit(Array(batches.dropFirst()), to: group, of: decided, skippingTo: id) }
-            if let id {
-                context.environment.log(
-                    .warning, "the schema registry may have lost its newest schemas in a restore or a recovery: new ids continue from \(id)"
-                )
-            }
+            guard batches.count == 1 else { return commit(Array(batches.dropFirst()), to: group, of: decided, committed: committed) }
+            committed()
             for node in Set(context.liveCluster.living + [context.nodeID]).sorted() {
                 context.peerClient.notify(node, of: RegistryChangeReport(group: group))
             }

@@ -7,7 +7,7 @@ import PeerCalls
 struct LinkPromotion {
     let admin: LinkAdmin
     let target: LinkTarget
-    /// Whether an import may differ from SeaweedMQ, and the source's ACLs and quotas may stay behind.
+    /// Whether an import may differ from SeaweedMQ, and the source's ACLs, quotas and schemas may stay behind.
     var acceptsDifferences = false
 
     private var context: LinkContext { admin.context }
@@ -16,7 +16,9 @@ struct LinkPromotion {
     /// - Parameter postpone: has the request repeated after a delay. It returns false if the request cannot wait.
     func promote(_ options: PromotionOptions, postpone: @escaping (Duration) -> Bool) throws(MirrorReply) {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
-        guard !options.isForced else { return force(isDryRun: options.isDryRun) }
+        guard !options.isForced else {
+            return target.session.schemas.findings(about: target.topics, .warning) { force(schemas: $0, isDryRun: options.isDryRun) }
+        }
         guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return resume() }
         checkWithImportEnds(clients: options.ignoresClients ? .warning : .blocker) { topics, checked in
             let findings = checked.map { ImportFindings.inPromotion($0, acceptsDifferences: acceptsDifferences) }
@@ -97,7 +99,11 @@ struct LinkPromotion {
                             let access = OmittedAccess(
                                 client: target.source.client, link: target.link, image: context.image,
                                 severity: clients == .blocker && !acceptsDifferences ? .blocker : .warning)
-                            access.check { done(topics, findings + denials + $0) }
+                            access.check { omitted in
+                                session.checkSchemas(of: topics, acceptsDifferences ? .warning : .blocker) {
+                                    done(topics, findings + denials + omitted + $0)
+                                }
+                            }
                         }
                     }
                 }
@@ -117,7 +123,7 @@ struct LinkPromotion {
         }
     }
 
-    private func force(isDryRun: Bool) {
+    private func force(schemas: [MirrorFinding], isDryRun: Bool) {
         let topics = target.topics
         context.progress(of: topics) { progress in
             let names = topics.filter { !$0.state.phase.acceptsWrites }.map(\.name)
@@ -129,6 +135,10 @@ struct LinkPromotion {
             }
             uncopied += target.session.topics.findings.filter { $0.code == FindingCode.fileUnreadable.text }.map {
                 MirrorFinding(.fileUnreadable, $0.text, as: .warning)
+            }
+            for var finding in schemas {
+                finding.severity = .warning
+                uncopied.append(finding)
             }
             let missing = words.missingSchemas(in: context.image, .warning) + uncopied
             let uncounted = words.leaderless.map {

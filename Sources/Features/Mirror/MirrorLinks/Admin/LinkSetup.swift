@@ -74,10 +74,28 @@ struct LinkSetup {
                     image.topics[topic].map { image.mirrors[$0.id]?.phase.followsSource == true } ?? true
                 }
                 permissions.check(topics: copied, needsWrite: settings.forwardsWrites, clients: .blocker) { denials in
-                    client.close()
-                    add(link, matching: matching, denials: denials, isDryRun: isDryRun)
+                    findSchemaConflicts(of: link, client, unrelated: Set(all.map(\.name)).subtracting(names)) { conflicts in
+                        client.close()
+                        guard conflicts.isEmpty else {
+                            _ = admin.mayProceed("create the link", of: name, topics: [], conflicts, isDryRun: isDryRun)
+                            return
+                        }
+                        add(link, matching: matching, denials: denials, isDryRun: isDryRun)
+                    }
                 }
             }
+        }
+    }
+
+    /// Consumers would decode the very first copied record with the wrong schema, so a conflict cannot wait for the promotion.
+    private func findSchemaConflicts(
+        of link: MirrorLink, _ client: SourceClient, unrelated: Set<String>, done: @escaping ([MirrorFinding]) -> Void
+    ) {
+        guard link.isSourceMartlet, context.image.topics[RegistryTopic.name] != nil else { return done([]) }
+        SourceSchemas(client: client, context: context).list { result in
+            // The new link reports a list that cannot be read.
+            guard case .success(let versions) = result else { return done([]) }
+            context.loadSchemas { SchemaGap.find(among: versions, unrelated: unrelated, context) { done($0.conflicts) } }
         }
     }
 
@@ -125,7 +143,9 @@ struct LinkSetup {
         session.topicJob.runSoon {
             if let outage = session.topics.outage { return done([LinkFindings(link: session.source.name).unreachable(outage.reason)]) }
             session.groupJob.runSoon()
-            session.accessJob.runSoon { done(session.topics.findings + session.access.findings) }
+            session.accessJob.runSoon {
+                session.checkSchemas(of: session.source.topics, .warning) { done(session.topics.findings + session.access.findings + $0) }
+            }
         }
     }
 

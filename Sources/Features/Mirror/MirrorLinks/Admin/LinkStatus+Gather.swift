@@ -33,8 +33,10 @@ extension LinkStatus {
                 if !session.topics.backlog.isEmpty {
                     status.findings.append(MirrorFinding(.topicsPending, "still creating \(Phrase.list(session.topics.backlog))"))
                 }
-                status.findings = ImportRemedies.adapt(status.findings, to: link)
-                done(status)
+                session.schemas.findings(about: topics, .warning) { schemas in
+                    status.findings = ImportRemedies.adapt(status.findings + schemas, to: link)
+                    done(status)
+                }
             }
         }
     }

@@ -78,12 +78,15 @@ extension TopicPlan {
 final class TopicFollower {
     /// A round reads the settings of this many mirrored topics, in turn.
     private static let settingsPerRound = 200
-    private static let schemaTopics = ["_schemas", RegistryTopic.name]
+    /// Where an external registry keeps its schemas. The link cannot know whether the clients will keep using that registry.
+    private static let externalSchemas = "_schemas"
 
     /// Nil while the source responds, and while no topic needs it.
     private(set) var outage: (reason: String, since: Instant)?
     /// The topics that match and are not created yet.
     private(set) var backlog: [String] = []
+    /// All topics that the source has listed last.
+    private(set) var sourceNames: Set<String> = []
     /// The topics whose settings the next round reads in any case.
     var urgent: Set<String> = []
     private let source: LinkSource
@@ -117,6 +120,7 @@ final class TopicFollower {
             switch result {
             case .failure(let failure): finish("\(failure)")
             case .success(let all):
+                sourceNames = Set(all.map(\.name))
                 let (new, changed) = classify(all, link)
                 withoutOwnMirrors(new, link) { [self] new in
                     backlog = new.map(\.name)
@@ -156,7 +160,7 @@ final class TopicFollower {
                 + "If the two are unrelated, run \(advice.excluding(topics: [name]))"
             skipped[name] = [MirrorFinding(.topicOnBothSides, text, remedy: remedy, as: link.addsTopics ? .blocker : .warning)]
         }
-        for topic in all where Self.schemaTopics.contains(topic.name) && link.addsTopics && !mirrored.contains(topic.name) {
+        for topic in all where topic.name == Self.externalSchemas && link.addsTopics && !mirrored.contains(topic.name) {
             let remedy = "To use this cluster's registry, run `martlet schemas import` before consumers move"
             skipped[topic.name, default: []].append(
                 MirrorFinding(.schemasNotCopied, "the source's schemas are not copied", remedy: remedy))

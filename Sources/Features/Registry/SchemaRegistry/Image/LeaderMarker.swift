@@ -1,4 +1,5 @@
 package import Environment
+import HashTreeCollections
 
 /// A leader epoch of the registry's partition, and when it was current.
 package struct SeenEpoch: Sendable {
@@ -24,9 +25,20 @@ package struct SeenEpoch: Sendable {
     }
 }
 
-/// The first record of each leader. It keeps new ids above those that a lost part of the log may have had.
+/// Whether the cluster has records that a link has copied. They may carry the ids of another registry.
+package enum CopiedRecords: Equatable, Sendable {
+    case none
+    /// A topic follows its source, whose registry keeps assigning ids.
+    case arriving
+    /// No topic follows a source now. The number grows with each topic that begins to.
+    case complete(adoptions: Int64)
+}
+
+/// The first record of each leader. It keeps new ids above those that records may carry although the log lacks them: the ids of a lost
+/// part of the log, and those of a link's source.
 ///
-/// Only the clock survives every loss. After one, ids therefore continue at a number that follows from the time, and never overtake it.
+/// Only the clock survives every loss, and only the clock is shared with a source. Ids therefore continue at a number that follows from
+/// the time, and never overtake it.
 package struct LeaderMarker: Sendable {
     private static let origin: Int64 = 1_767_225_600_000  // 2026-01-01
     private static let firstClockID: Int64 = 10_000_000
@@ -38,20 +50,31 @@ package struct LeaderMarker: Sendable {
     private static let gap: Int64 = 100_000
 
     package let leader: SeenEpoch
-    /// No new id is lower. It is 0 until records may have been lost.
+    /// No new id is lower. It is 0 until records may have been lost or copied.
     package let idFloor: Int32
 
     /// - Parameter isClusterRestored: whether the cluster may have records whose schemas were in a topic that is gone.
-    static func next(in image: RegistryImage, for leader: SeenEpoch, isClusterRestored: Bool) -> LeaderMarker {
+    static func isLoss(in image: RegistryImage, before epoch: Int32, isClusterRestored: Bool) -> Bool {
+        image.marker?.leader.mayHaveLostRecords(before: epoch) ?? (isClusterRestored || epoch >= SeenEpoch.restoreGap)
+    }
+
+    static func next(in image: RegistryImage, for leader: SeenEpoch, skipsIDs: Bool) -> LeaderMarker {
         let floor = image.marker?.idFloor ?? 0
-        let isLoss =
-            image.marker?.leader.mayHaveLostRecords(before: leader.epoch) ?? (isClusterRestored || leader.epoch >= SeenEpoch.restoreGap)
-        guard isLoss else { return LeaderMarker(leader: leader, idFloor: floor) }
+        guard skipsIDs else { return LeaderMarker(leader: leader, idFloor: floor) }
         let highest = Int64(max(floor, image.lastIDs.values.max() ?? 0))
         guard let clock = clockID(at: leader.time), highest < clock + leadMax else {
             return LeaderMarker(leader: leader, idFloor: Int32(clamping: highest + gap))
         }
         return LeaderMarker(leader: leader, idFloor: Int32(clamping: max(highest, clock + 1)))
+    }
+
+    /// The lowest new id of a context while records are arriving. The source may have assigned any id up to the clock's by now.
+    static func idAboveSource(in context: String, of image: RegistryImage, at now: WallTime) -> Int64 {
+        let last = image.lastIDs[context] ?? 0
+        if let clock = clockID(at: now), Int64(last) < clock + leadMax { return clock }
+        // The source continues right after the ids that were imported from it.
+        let isOwn = image.schemas[ContextID(context: context, id: last)]?.schema.isImported == false
+        return isOwn ? 0 : Int64(last) + gap
     }
 
     /// Whether an id must wait for the clock.

@@ -13,24 +13,34 @@ package struct RegistryBatch: Sendable {
     package let time: WallTime
     /// False while the cluster may have nodes of release 0.4.0. They find a schema with rules only if it has the GUID that they compute.
     package var issuesConfluentGUIDs = true
+    /// Whether the batch skips ids because schemas may have been lost.
+    package let followsLoss: Bool
     private(set) var records: [(key: String, value: String?)] = []
     private var bytes = 0
     /// The highest committed id of each context.
     private let committedIDs: [String: Int32]
+    private let copies: CopiedRecords
     private let parser: ParsedSchemas
     private let clock: any Clock
     private let began: Instant
 
     /// - Parameter image: has every record of the log, which only the leader of `epoch` can extend.
-    package init(after image: RegistryImage, epoch: Int32, isClusterRestored: Bool, parser: ParsedSchemas, clock: any Clock) {
+    /// - Parameter skipped: the `copies` of this leader's last committed batch.
+    package init(
+        after image: RegistryImage, epoch: Int32, isClusterRestored: Bool, copies: CopiedRecords = .none, skipped: CopiedRecords = .none,
+        parser: ParsedSchemas, clock: any Clock
+    ) {
         self.image = image
+        self.copies = copies
         self.parser = parser
         self.clock = clock
         time = clock.wallTime
         began = clock.now
         committedIDs = image.lastIDs
-        guard image.marker?.leader.epoch != epoch else { return }
-        append(.marker(.next(in: image, for: SeenEpoch(epoch, at: time), isClusterRestored: isClusterRestored)))
+        followsLoss = LeaderMarker.isLoss(in: image, before: epoch, isClusterRestored: isClusterRestored)
+        // The log does not say which copies an earlier leader has seen, so each leader skips for itself.
+        guard image.marker?.leader.epoch != epoch || copies != skipped else { return }
+        append(.marker(.next(in: image, for: SeenEpoch(epoch, at: time), skipsIDs: followsLoss || copies != .none)))
     }
 
     package var isFull: Bool { bytes >= Self.bytesMax || clock.now - began >= Self.timeMax }
@@ -55,6 +65,7 @@ package struct RegistryBatch: Sendable {
         do {
             var operation = RegistryOperation(request, access: access, image: image, parser: parser, clock: clock)
             operation.guidFormula = issuesConfluentGUIDs ? .confluent : .firstRelease
+            operation.copies = copies
             let change = try operation.decide()
             // A record that no node can load would stop the registry for good.
             for record in change.records { _ = try RegistryRecord(key: Array(record.key.utf8), value: record.value.map { Array($0.utf8) }) }

@@ -20,6 +20,8 @@ package struct RegistryOperation: Sendable {
     let clock: any Clock
     /// For the GUIDs of new schemas.
     var guidFormula = ContractBytes.Formula.confluent
+    /// For the ids of new schemas.
+    var copies = CopiedRecords.none
 
     package init(_ request: RegistryRequest, access: RegistryAccess, image: RegistryImage, parser: ParsedSchemas, clock: any Clock) {
         self.request = request

@@ -120,9 +120,11 @@ struct SchemaRegistration {
     private func id(for schema: SubmittedSchema) throws -> Int32 {
         try requireUnique(schema.guid, for: schema)
         if let same = image.ids[schema.guid]?.filter({ $0.context == subject.context && image.schemas[$0] != nil }).min() { return same.id }
-        guard let id = Int32(exactly: max(Int64(image.lastIDs[subject.context] ?? 0) + 1, Int64(image.marker?.idFloor ?? 0))), id < .max
-        else { throw RegistryError(.notPermitted, "The context has used up its ids") }
-        if image.marker?.isEarly(id, at: operation.clock.wallTime) == true { throw TooEarly() }
+        let now = operation.clock.wallTime
+        var next = max(Int64(image.lastIDs[subject.context] ?? 0) + 1, Int64(image.marker?.idFloor ?? 0))
+        if operation.copies == .arriving { next = max(next, LeaderMarker.idAboveSource(in: subject.context, of: image, at: now)) }
+        guard let id = Int32(exactly: next), id < .max else { throw RegistryError(.notPermitted, "The context has used up its ids") }
+        if image.marker?.isEarly(id, at: now) == true { throw TooEarly() }
         return id
     }
 

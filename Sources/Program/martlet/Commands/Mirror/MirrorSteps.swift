@@ -27,7 +27,7 @@ struct PromoteMirror: AsyncParsableCommand {
     @Flag(help: "Do not contact the source. Records that were not copied are lost, and open transactions are aborted.") var force = false
     @Flag(help: "Promote although groups or producers remain on the source, cut off from this cluster, or settings are not copied.")
     var ignoreClients = false
-    @Flag(help: "Promote although ACLs or quotas stay behind, or an import lacks records or has other offsets or bytes.")
+    @Flag(help: "Promote although ACLs, quotas or schemas stay behind, or an import lacks records or has other offsets or bytes.")
     var acceptDifferences = false
     @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
