@@ -18,6 +18,8 @@ package struct RegistryOperation: Sendable {
     let image: RegistryImage
     let parser: ParsedSchemas
     let clock: any Clock
+    /// For the ids of new schemas.
+    var copies = CopiedRecords.none
 
     package init(_ request: RegistryRequest, access: RegistryAccess, image: RegistryImage, parser: ParsedSchemas, clock: any Clock) {
         self.request = request
