@@ -39,6 +39,17 @@ import Testing
         #expect(try register("person", in: standby) > #require(carried.max()))
     }
 
+    @Test func aPromotedSourceNeverReachesAnIDOfItsMirror() throws {
+        source.copies = .complete(adoptions: 1)
+        standby.copies = .arriving
+        let first = try register("a", in: source)
+        pass(seconds: 3)
+        let own = try register("person", in: standby)
+        let later = try (1...10).map { try register("f\($0)", in: source) }
+        #expect(first < own && later.contains { $0 > own })
+        #expect(!later.contains(own))
+    }
+
     @Test func aNewLeaderSkipsForCopiesThatItsPredecessorHasIgnored() throws {
         standby.copies = .complete(adoptions: 1)
         let first = try register("a", in: standby)
@@ -51,13 +62,13 @@ import Testing
         standby.copies = .complete(adoptions: 1)
         let first = try register("a", in: standby)
         pass(seconds: 100)
-        #expect(try register("b", in: standby) == first + 1)
+        #expect(try register("b", in: standby) == first + 2)
     }
 
     @Test func aStandbyLeavesAGapAfterImportedIDsThatAreAheadOfTheClock() throws {
         standby.copies = .arriving
         try importSchema("a", as: 1_000_000_000, into: "a")
-        #expect(try ["b", "c"].map { try register($0, in: standby) } == [1_000_100_000, 1_000_100_001])
+        #expect(try ["b", "c"].map { try register($0, in: standby) } == [1_000_100_001, 1_000_100_003])
     }
 
     @Test func aSourceSchemaIsPresentOnlyWithItsIDAndItsSubject() throws {

@@ -32,6 +32,16 @@ package enum CopiedRecords: Equatable, Sendable {
     case arriving
     /// No topic follows a source now. The number grows with each topic that begins to.
     case complete(adoptions: Int64)
+
+    /// The first id from `id` on that this cluster may assign. After a reversal both clusters derive ids from the clock, so the mirror
+    /// takes the odd ones, and its source the even ones.
+    func ownID(from id: Int64) -> Int64 {
+        switch self {
+        case .none: id
+        case .arriving: id.isMultiple(of: 2) ? id + 1 : id
+        case .complete: id.isMultiple(of: 2) ? id : id + 1
+        }
+    }
 }
 
 /// The first record of each leader. It keeps new ids above those that records may carry although the log lacks them: the ids of a lost

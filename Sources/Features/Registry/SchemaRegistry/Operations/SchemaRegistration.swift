@@ -121,6 +121,7 @@ struct SchemaRegistration {
         let now = operation.clock.wallTime
         var next = max(Int64(image.lastIDs[subject.context] ?? 0) + 1, Int64(image.marker?.idFloor ?? 0))
         if operation.copies == .arriving { next = max(next, LeaderMarker.idAboveSource(in: subject.context, of: image, at: now)) }
+        next = operation.copies.ownID(from: next)
         guard let id = Int32(exactly: next), id < .max else { throw RegistryError(.notPermitted, "The context has used up its ids") }
         if image.marker?.isEarly(id, at: now) == true { throw TooEarly() }
         return id
