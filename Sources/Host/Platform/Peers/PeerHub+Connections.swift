@@ -131,7 +131,7 @@ extension PeerHub {
     private func failed(_ dialled: PeerSocket.Dialled, _ error: any Error) {
         let node = dialled.address.node
         let cause = NetworkErrorText.cause(error)
-        events?.unreachable(node, isRefused: NetworkErrorText.isRefusal(error) && peers[node]?.trustsRefusal != false)
+        events?.unreachable(node, isRefused: NetworkErrorText.isRefusal(error) && peers[node]?.trustsRefusal == true)
         // Stay quiet during the first attempts, about two seconds in total: nodes that start together need that long to listen.
         if events != nil { peers[node]?.failedDials += 1 }
         if events != nil, peers[node]?.failedDials ?? 0 >= 8 {

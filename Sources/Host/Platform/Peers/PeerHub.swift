@@ -17,7 +17,7 @@ final class PeerHub {
         var failedDials = 0
         /// Whether a refused connection proves that the peer's process has exited. A firewall can refuse and reset connections too, but it
         /// neither closes one in order nor accepts one.
-        var trustsRefusal = true
+        var trustsRefusal = false
     }
 
     let loop: PooledLoop
