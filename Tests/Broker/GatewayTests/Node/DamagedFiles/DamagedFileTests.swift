@@ -63,6 +63,7 @@ private let table: [Row] = [
     Row(name: "the cluster's number", prefix: "cluster", text: "1\nfounder"),
     Row(name: "a founder", prefix: "cluster", text: "1 1\n", faults: [.flippedBit]),
     Row(name: "the copy of the cluster file", prefix: "cluster.copy"),
+    Row(name: "the fingerprint", prefix: "fingerprint"),
     Row(name: "the deleted topics", prefix: "deleted-topics"),
     Row(name: "the restore notice", prefix: "restored", faults: ofNames),
     Row(

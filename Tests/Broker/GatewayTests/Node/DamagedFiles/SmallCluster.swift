@@ -68,6 +68,7 @@ final class SmallCluster {
         let cluster = SmallCluster(Dictionary(uniqueKeysWithValues: (1...nodes).map { ($0, SimulatedDisk(seed: UInt64($0))) }), at: .origin)
         for id in cluster.ids {
             let disk = try cluster.disk(of: id)
+            disk.inodes = InodeModel()
             _ = try DirectoryIdentity.establish(NodeID(id), disk: disk, newDirectoryID: UInt64(id))
             try cluster.identity.write(to: disk)
             try disk.replace("deleted-topics", with: Array("gone 5\n".utf8))
