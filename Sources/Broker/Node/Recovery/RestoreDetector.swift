@@ -17,13 +17,16 @@ package final class RestoreDetector: Sendable {
         var restoredAt: WallTime?
         /// When the fingerprint was last due, and where the journal ended then.
         var renewal: (at: Instant, flush: UInt64)
+        var hasFailed = false
     }
 
     /// A backup of a running node that is younger than this may be unpacked over the node's files unnoticed, if the node was killed.
     private static let renewalInterval: Duration = .seconds(60)
+    private static let subject = JobSubject.named("the fingerprint of the data directory")
 
     private let history: NodeHistory
     private let environment: any NodeEnvironment
+    private let watch: JobWatch
     /// Whether the operator has written a notice since the last start.
     private let isDeclared: Bool
     private let state: Mutex<State>
@@ -34,6 +37,7 @@ package final class RestoreDetector: Sendable {
     init(restoredAt: WallTime?, history: NodeHistory, environment: any NodeEnvironment) {
         self.history = history
         self.environment = environment
+        watch = environment.watchStateFile()
         isDeclared = UInt64(clamping: restoredAt?.milliseconds ?? 0) > history.ledger.current.starts.last?.run ?? 0
         let phase: Phase = DirectoryFingerprint.showsCopy(in: environment) ? .awaitingConfirmation : .original
         state = Mutex(State(phase: phase, restoredAt: restoredAt, renewal: (environment.clock.now, 0)))
@@ -86,7 +90,7 @@ package final class RestoreDetector: Sendable {
     func renewFingerprintIfDue(flush: UInt64) {
         let now = environment.clock.now
         let isDue = state.withLock { state in
-            guard flush != state.renewal.flush, now - state.renewal.at >= Self.renewalInterval else { return false }
+            guard flush != state.renewal.flush || state.hasFailed, now - state.renewal.at >= Self.renewalInterval else { return false }
             state.renewal = (now, flush)
             return true
         }
@@ -97,8 +101,12 @@ package final class RestoreDetector: Sendable {
     func renewFingerprint() {
         do throws(DiskError) {
             try writer.withLock { _ throws(DiskError) in try save() }
+            state.withLock { $0.hasFailed = false }
+            watch.noteSuccess(of: Self.subject)
         } catch {
             guard error.kind != .syncFailed else { return environment.crash(error.description) }
+            state.withLock { $0.hasFailed = true }
+            watch.noteOutcome(of: Self.subject, diskError: error)
             environment.log(.warning, "cannot renew the file `\(DirectoryFingerprint.path)`, and will retry: \(error)")
         }
     }
