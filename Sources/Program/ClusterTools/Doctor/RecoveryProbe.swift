@@ -50,12 +50,16 @@ package struct RecoveryProbe: Equatable, Sendable {
         options.connectTimeout = min(options.connectTimeout, .seconds(2))
         options.requestTimeout = min(options.requestTimeout, .seconds(2))
         var waiting: KafkaClientError?
+        var isAnyServing = false
         for address in addresses {
-            do throws(KafkaClientError) { if let lost = try await ask(address, options) { return (lost, nil) } } catch {
+            do throws(KafkaClientError) {
+                if let lost = try await ask(address, options) { return (lost, nil) }
+                isAnyServing = true
+            } catch {
                 if error.code == .leaderNotAvailable { waiting = waiting ?? error }
             }
         }
-        return (nil, waiting)
+        return (nil, isAnyServing ? nil : waiting)
     }
 
     /// - Returns: nil if the node reports no lost majority.
