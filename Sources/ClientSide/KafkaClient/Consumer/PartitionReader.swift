@@ -34,7 +34,9 @@ struct PartitionReader {
 
     /// The epoch whose end offset must be checked before a fetch from a leader of `leaderEpoch`; nil if there is nothing to check.
     func epochToValidate(in leaderEpoch: Int32) -> Int32? {
-        leaderEpoch < 0 || leaderEpoch == validatedIn ? nil : epochs.epoch(at: fetchOffset)
+        guard leaderEpoch >= 0, leaderEpoch != validatedIn else { return nil }
+        // A leader has all records of its own epoch. The last node of a cluster could not say where that epoch ends.
+        return epochs.epoch(at: fetchOffset).flatMap { $0 == leaderEpoch ? nil : $0 }
     }
 
     /// Compares the position with the end of its epoch in the leader's log, as Java's `SubscriptionState.maybeCompleteValidation` does.
