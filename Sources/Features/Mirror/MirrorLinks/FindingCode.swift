@@ -90,9 +90,9 @@ struct FindingCode {
     /// This cluster lacks schemas of a Martlet source, or cannot read them, or has none for a topic that validates its records. It blocks a
     /// planned promotion and a reversal. Remedy: Run `martlet schemas import`. The link's user needs Read on the source's subjects.
     static let schemasMissing = Self("schemas-missing", .warning)
-    /// This cluster and a Martlet source have different schemas with the same id. It also blocks the creation of the link. Remedy: Run
-    /// `martlet schemas import --context`.
-    static let schemasDiffer = Self("schemas-differ", .blocker)
+    /// This cluster and a Martlet source have different schemas with the same id. It blocks a planned promotion, and in a mirrored
+    /// topic's subjects also the creation of the link. Remedy: Run `martlet schemas import --context`.
+    static let schemasDiffer = Self("schemas-differ", .warning)
 
     // MARK: - Imports from SeaweedMQ
 

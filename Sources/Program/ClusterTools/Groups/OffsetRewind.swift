@@ -102,7 +102,7 @@ package struct OffsetRewind {
                 let place = TopicPartition(topic.name, partition.index)
                 guard places.contains(place), let time = times[place] else { continue }
                 let epoch = Self.lastEpoch(beforeRecoveriesAfter: time)
-                // A single-address listener reports no epochs.
+                // A single-address listener of release 0.8.0 reports no epochs.
                 if partition.leaderEpoch < 0 || partition.leaderEpoch > epoch { epochs[place] = epoch }
             }
         }

@@ -314,7 +314,7 @@ final class PartitionCopier {
         } catch {
             return fail("the source's records from offset \(cursor.offset) on are invalid: \(error)")
         }
-        // A single-address listener does not fail a fetch after an election, so only the batches show that the log may have changed.
+        // A single-address listener of release 0.8.0 reports no epochs, so only the batches show that the log may have changed.
         if partition.source?.epoch == -1, progress != nil, let epoch = batches.first?.header.partitionLeaderEpoch,
             epoch > cursor.epoch, epoch > checkedEpoch
         {

@@ -136,9 +136,10 @@ struct LinkPromotion {
             uncopied += target.session.topics.findings.filter { $0.code == FindingCode.fileUnreadable.text }.map {
                 MirrorFinding(.fileUnreadable, $0.text, as: .warning)
             }
-            for var finding in schemas {
-                finding.severity = .warning
-                uncopied.append(finding)
+            uncopied += schemas
+            if schemas.isEmpty, target.session.topics.sourceNames.contains(RegistryTopic.name) {
+                let text = "schemas that the source has registered in the last minute may be missing here"
+                uncopied.append(MirrorFinding(.schemasMissing, text, remedy: "When the source is back, run `martlet schemas import`"))
             }
             let missing = words.missingSchemas(in: context.image, .warning) + uncopied
             let uncounted = words.leaderless.map {

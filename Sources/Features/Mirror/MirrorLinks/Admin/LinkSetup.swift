@@ -74,7 +74,7 @@ struct LinkSetup {
                     image.topics[topic].map { image.mirrors[$0.id]?.phase.followsSource == true } ?? true
                 }
                 permissions.check(topics: copied, needsWrite: settings.forwardsWrites, clients: .blocker) { denials in
-                    findSchemaConflicts(of: link, client, unrelated: Set(all.map(\.name)).subtracting(names)) { conflicts in
+                    findSchemaConflicts(of: link, client, topics: Set(names)) { conflicts in
                         client.close()
                         guard conflicts.isEmpty else {
                             _ = admin.mayProceed("create the link", of: name, topics: [], conflicts, isDryRun: isDryRun)
@@ -87,15 +87,17 @@ struct LinkSetup {
         }
     }
 
-    /// Consumers would decode the very first copied record with the wrong schema, so a conflict cannot wait for the promotion.
+    /// Consumers would decode the very first copied record with the wrong schema, so a conflict cannot wait for the promotion. Subjects
+    /// that are not named after these topics may have nothing to do with them, and block only the promotion.
     private func findSchemaConflicts(
-        of link: MirrorLink, _ client: SourceClient, unrelated: Set<String>, done: @escaping ([MirrorFinding]) -> Void
+        of link: MirrorLink, _ client: SourceClient, topics: Set<String>, done: @escaping ([MirrorFinding]) -> Void
     ) {
         guard link.isSourceMartlet, context.image.topics[RegistryTopic.name] != nil else { return done([]) }
         SourceSchemas(client: client, context: context).list { result in
             // The new link reports a list that cannot be read.
-            guard case .success(let versions) = result else { return done([]) }
-            context.loadSchemas { SchemaGap.find(among: versions, unrelated: unrelated, context) { done($0.conflicts) } }
+            guard case .success(let listing) = result else { return done([]) }
+            let versions = listing.versions.filter { topics.contains(SchemaGap.topic(of: $0.subject) ?? "") }
+            context.loadSchemas { SchemaGap.find(among: versions, unrelated: [], context) { done($0.conflicts(.blocker)) } }
         }
     }
 

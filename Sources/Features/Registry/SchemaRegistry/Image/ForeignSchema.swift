@@ -14,8 +14,11 @@ package struct ForeignSchema {
             return nil
         }
         let places = (image.ids[guid] ?? []).filter { $0.id == id }
-        isPresent = places.contains { place in image.schemas[place]?.uses.contains { $0.subject.name == subject.name } == true }
         let own = ContextID(context: subject.context, id: id)
         isIDTaken = !places.contains(own) && (image.schemas[own] != nil || image.retired[own] != nil)
+        // A look-up prefers the subject's own context.
+        let isHidden = isIDTaken && image.subjects[subject]?.contains { $0.schema.id == id } == true
+        let isStored = places.contains { place in image.schemas[place]?.uses.contains { $0.subject.name == subject.name } == true }
+        isPresent = isStored && !isHidden
     }
 }

@@ -16,7 +16,8 @@ struct CreateMirror: AsyncParsableCommand {
             With ACLs on the source, the link's user needs Read and DescribeConfigs on the topics, and Describe on the cluster and on all \
             topics, groups and transactional ids. Forwarding needs Write on the topics, and Delete for Kafka Streams' repartition \
             topics. `revert` needs Read on the groups. Group settings need DescribeConfigs on the groups, and like --quotas on the \
-            cluster. Moving a share group that has a lag from Kafka needs ClusterAction.
+            cluster. Moving a share group that has a lag from Kafka needs ClusterAction. A Martlet source's schemas are compared \
+            before a promotion, which needs Read on their subjects.
 
             EXAMPLES
               martlet mirror create old --from kafka.example.com:9092 --command-config old.properties --topics 'orders.*'
