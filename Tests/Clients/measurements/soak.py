@@ -1,7 +1,8 @@
 """Keeps three nodes with TLS and tiered storage under a light, mixed load: `python -m measurements.soak [--minutes 120] [--directory FOLDER]`.
 
 Nodes 2 and 3 are killed or stopped in turn. The soak fails if a record or offset is wrong, or if something on node 1, which is never restarted, keeps
-growing. Caches fill within 20 minutes and the archive within 50, so only a run of two hours judges growth. It prints one JSON line a minute.
+growing. Caches fill within 20 minutes and the archive within 50, so only a run of two hours judges growth. Resident memory can take longer to
+level off, so the soak continues for up to eight hours while only that grows. It prints one JSON line a minute.
 """
 
 import argparse
@@ -60,9 +61,9 @@ GROWTH_MAX = {
     "idleCpuMsPerSecond": 1.25,
 }
 """By what factor the median of the last quarter may exceed that of the second."""
-MEMORY_BYTES_KEPT = 64 << 20
-"""A smaller node returns no free memory to the system (MemoryReturn.swift), so only `heapBytes` shows whether it leaks."""
 MINUTES_TO_JUDGE_GROWTH = 120
+MINUTES_FOR_MEMORY_TO_LEVEL_OFF = 480
+"""A node below 64 MiB returns no free memory to the system (MemoryReturn.swift), so its allocator's free lists fill slowly."""
 MINUTES_BETWEEN_RESTARTS = 3
 MINUTES_BETWEEN_IDLE_SAMPLES = 5
 
@@ -74,9 +75,17 @@ def still_growing(samples: list[Sample]) -> dict[str, tuple[float, float]]:
     found = {}
     for figure, factor in GROWTH_MAX.items():
         early, late = (statistics.median(sample[figure] for sample in part if figure in sample) for part in parts)
-        if late > early * factor and (figure != "memoryBytes" or late > MEMORY_BYTES_KEPT):
+        if late > early * factor:
             found[figure] = (early, late)
     return found
+
+
+def is_over(samples: list[Sample], minutes: int) -> bool:
+    """Whether a soak that was asked to run for `minutes` has enough samples, of which there is one for each minute."""
+    if len(samples) < minutes:
+        return False
+    may_continue = MINUTES_TO_JUDGE_GROWTH <= len(samples) < MINUTES_FOR_MEMORY_TO_LEVEL_OFF
+    return not may_continue or still_growing(samples).keys() != {"memoryBytes"}
 
 
 def disk_usage(node: Node) -> Sample:
@@ -135,7 +144,8 @@ def soak(cluster: Cluster, endpoint: str, minutes: int) -> bool:
     applications = Applications(cluster)
     applications.start()
     began, samples, restarts = time.monotonic(), [], itertools.count()
-    for minute in range(1, minutes + 1):
+    while not is_over(samples, minutes):
+        minute = len(samples) + 1
         if minute % MINUTES_BETWEEN_RESTARTS == 0:
             restart(cluster, next(restarts))
         time.sleep(max(0, began + 60 * minute - time.monotonic()))
@@ -149,7 +159,7 @@ def soak(cluster: Cluster, endpoint: str, minutes: int) -> bool:
     applications.finish()
     growing = still_growing(samples) if minutes >= MINUTES_TO_JUDGE_GROWTH else None
     records = sum(partitions.total() for partitions in applications.acknowledged.values())
-    result = {"minutes": minutes, "restarts": next(restarts), "records": records, "faults": len(applications.faults)}
+    result = {"minutes": len(samples), "restarts": next(restarts), "records": records, "faults": len(applications.faults)}
     print(json.dumps(result | {"stillGrowing": "not judged" if growing is None else growing, "counts": dict(sorted(applications.counts.items()))}))
     return not applications.faults and not growing
 
