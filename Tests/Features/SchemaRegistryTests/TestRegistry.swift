@@ -72,7 +72,6 @@ final class TestRegistry {
         let operation = RegistryOperation(request, access: access, image: image, parser: parser, clock: clock)
         guard request.isWrite else { return operation.immediateResponse() ?? operation.response(clusterID: "c") }
         while true {
-            var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: false, parser: parser, clock: clock)
             var batch = RegistryBatch(
                 after: image, epoch: epoch, isClusterRestored: false, copies: copies, skipped: skipped, parser: parser, clock: clock)
             let response = batch.add(request, access: access)
