@@ -89,7 +89,7 @@ import Testing
                 var options = RecordBatchBuilder.Options()
                 (options.baseOffset, options.partitionLeaderEpoch) = (Int64(offset), epoch)
                 var builder = RecordBatchBuilder(options)
-                try builder.append(key: nil, value: nil, timestamp: 1)
+                try builder.append(key: nil, value: ByteBuffer(), timestamp: 1)
                 bytes.writeImmutableBuffer(try builder.finish())
             }
             return .with { ($0.highWatermark, $0.records) = (Int64(log.count), RecordData(bytes)) }
@@ -122,19 +122,19 @@ import Testing
 
     @Test func aRunningConsumerContinuesAtTheFirstNewRecord() async throws {
         try await withConsumer { consumer, shared in
-            #expect(try await poll(consumer) == Array(0..<10))
+            try #expect(await poll(consumer) == Array(0..<10))
             #expect(shared.leader.withLock { $0.epochQueries } == 0)
             shared.leader.withLock { $0.restore() }
-            #expect(try await poll(consumer) == Array(5..<15))
+            try #expect(await poll(consumer) == Array(5..<15))
         }
     }
 
     @Test func anElectionRepeatsNoRecord() async throws {
         try await withConsumer { consumer, shared in
-            #expect(try await poll(consumer) == Array(0..<10))
+            try #expect(await poll(consumer) == Array(0..<10))
             for epoch in 1...2 as ClosedRange<Int32> {
                 shared.leader.withLock { ($0.epoch, $0.log) = (epoch, $0.log + [epoch]) }
-                #expect(try await poll(consumer) == [9 + Int(epoch)])
+                try #expect(await poll(consumer) == [9 + Int(epoch)])
             }
             #expect(shared.leader.withLock { $0.epochQueries } == 2)
         }
@@ -142,12 +142,12 @@ import Testing
 
     @Test func aCommittedOffsetHasItsEpochAndIsValidated() async throws {
         try await withConsumer { consumer, shared in
-            #expect(try await poll(consumer) == Array(0..<10))
+            try #expect(await poll(consumer) == Array(0..<10))
             try await consumer.commit()
             #expect(shared.leader.withLock { $0.committed == (10, 0) })
             shared.leader.withLock { $0.restore() }
             await consumer.rewind()
-            #expect(try await poll(consumer) == Array(5..<15))
+            try #expect(await poll(consumer) == Array(5..<15))
             for (offset, epoch) in [(5, 0), (6, 100), (16, -1)] as [(Int64, Int32)] {
                 try await consumer.commit([Self.place: offset])
                 #expect(shared.leader.withLock { $0.committed.epoch } == epoch)
@@ -168,14 +168,14 @@ import Testing
                 }
             }
             try await consumer.seek(Self.place, to: 5)
-            #expect(try await poll(consumer) == Array(5..<15))
+            try #expect(await poll(consumer) == Array(5..<15))
         }
     }
 
     @Test func aServerWithoutEpochQueriesIsStillRead() async throws {
         try await withConsumer { consumer, shared in
             shared.leader.withLock { ($0.supportsEpochQueries, $0.committed) = (false, (8, 0)) }
-            #expect(try await poll(consumer) == [8, 9])
+            try #expect(await poll(consumer) == [8, 9])
             #expect(shared.leader.withLock { $0.epochQueries } == 0)
         }
     }
