@@ -1,8 +1,9 @@
 // The only file that compares a client's software name or client id (`scripts/check`).
 //
 // Applications rename their library, and proxies hide its name. So a client without traits gets the behaviour that is safe for every
-// library, and a recognized name only selects a speed-up. There are two exceptions: `toleratesShortIntervals` also decides how a partial
-// acknowledgement counts, and a Sarama member in a mixed group needs its default client id for the longer wait after a failover.
+// library, and a recognized name only selects a speed-up. There are three exceptions: `toleratesShortIntervals` also decides how a partial
+// acknowledgement counts, a Sarama member in a mixed group needs its default client id for the longer wait after a failover, and Martlet's
+// mirror needs `copiesLeaderEpochs`.
 
 /// What a client library is known to tolerate.
 package struct ClientTraits: OptionSet, Sendable {
@@ -40,6 +41,8 @@ package struct ClientTraits: OptionSet, Sendable {
     package static var toleratesOneBroker: Self { Self(rawValue: 1 << 12) }
     /// A member's connection stays open after a commit for an unknown topic id. Java would repeat that commit for minutes.
     package static var dropsStaleCommits: Self { Self(rawValue: 1 << 13) }
+    /// A single-address listener hides no election from the client, as it does from consumers.
+    package static var copiesLeaderEpochs: Self { Self(rawValue: 1 << 14) }
 }
 
 extension ClientTraits {
@@ -94,6 +97,7 @@ extension ClientTraits {
             traits: [
                 following, notLibrdkafka, .toleratesShortIntervals, .toleratesDuplicateListings, .knowsMartletAdmin, .dropsStaleCommits,
             ]),
+        Row(names: ["martlet-mirror"], clientIDs: ["martlet-mirror*"], traits: .copiesLeaderEpochs),
     ]
 
     /// - Parameter software: nil if the client has sent no name.

@@ -364,7 +364,7 @@ def test_consumers_behind_a_single_address_read_the_records_that_reuse_lost_offs
             group.wait_for(f"Java has read offset {offset}", lambda: (0, offset) in group.consumed())
 
         await_consumers(write("kept", 5)[-1], 4)
-        with undone_by_snapshot(node, declared=True):
+        with undone_by_copy(node):
             await_consumers(write("lost", 5)[-1], 9)
             for process in (java.process, library):
                 process.send_signal(signal.SIGSTOP)

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 import Replication
@@ -122,8 +123,7 @@ final class LeaderReads {
 
     /// Call after each read. Fails the partitions that may have been truncated since the client last validated its position.
     func fenceOldEpochs(in partitions: inout FetchedPartitions) {
-        // A mirror copies the source's epochs, so it must learn of every election.
-        let isMirror = request.clientID?.hasPrefix("martlet-mirror") ?? false
+        let isMirror = request.connection.traits.contains(.copiesLeaderEpochs)
         for index in partitions.targets.indices {
             let clientEpoch = partitions.targets[index].currentLeaderEpoch
             guard clientEpoch >= 0, let group = records[index]?.group else { continue }
