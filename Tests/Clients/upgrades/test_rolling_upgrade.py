@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 import shutil
+import signal
 from collections.abc import Callable
 
 import pytest
@@ -157,7 +158,7 @@ def test_a_majority_of_new_nodes_changes_nothing_beside_a_node_of_a_lower_level(
 
     def relaunch(nodes: list[Node], program: str | None, environment: dict[str, str]) -> None:
         for node in nodes:
-            assert node.stop() == 0
+            assert node.stop() in (0, -signal.SIGTERM)  # A node that has not begun to serve ends at once.
         for node in nodes:
             node.program, node.environment = program, environment
             node.launch()
