@@ -93,6 +93,8 @@ class Node:
         """What comes before the command."""
         self.program: str | None = None
         """Another than the one under test."""
+        self.needs_init = False
+        """Whether `join-only` keeps its default. Otherwise empty nodes bootstrap a cluster by themselves."""
         self.config: pathlib.Path | None = None
         if config:
             self.config = self.directory / "martlet.yaml"
@@ -131,7 +133,19 @@ class Node:
             log.write(f"--- {' '.join(command)}\n".encode())
             log.flush()
             environment = {**os.environ, **self.environment}
+            if self.has_peers() and not self.needs_init:
+                environment.setdefault("MARTLET_JOIN_ONLY", "false")
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+
+    def has_peers(self) -> bool:
+        """Whether other nodes can reach it."""
+        settings = " ".join([*self.arguments, self.config.read_text() if self.config else ""])
+        return any(name in settings for name in ("peers", "peer-listen", "controller.quorum.voters"))
+
+    def init(self, *options: str) -> subprocess.CompletedProcess[str]:
+        """Runs `martlet cluster init` on its data directory."""
+        command = [binary(), "cluster", "init", "--data-dir", str(self.directory / "data"), *options]
+        return subprocess.run(command, capture_output=True, text=True, timeout=2 * DEADLINE)
 
     def has_own_cores(self) -> bool:
         """Whether the test has chosen the number of cores."""
