@@ -157,7 +157,8 @@ final class HistoryExchange: CoreService {
         ClusterEpoch(node).retire(report.retired)
         guard !report.retired.contains(own) else { return context.environment.crash(StartError.retiredDirectory.description) }
         if confirmation != nil {
-            guard let verdict = confirmation?.receive(report.remembered, from: peer, at: context.environment.clock.now) else { return }
+            let now = context.environment.clock.now
+            guard let verdict = confirmation?.receive(report, from: peer, flush: node.durableFlush, at: now) else { return }
             conclude(verdict)
         }
         if let remembered = report.remembered, remembered.voter == own,

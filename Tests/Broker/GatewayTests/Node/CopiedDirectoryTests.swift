@@ -145,6 +145,29 @@ import TransactionCoordinator
         try cluster.expectRestore(with: Self.all)
     }
 
+    @Test(arguments: [true, false]) func aPeerThatWasDownBeforeTheBackupsDoesNotConfirmThem(startTogether: Bool) throws {
+        let cluster = try running(nodes: 3)
+        try cluster.fixture.stop(3)
+        try cluster.fixture.advance(by: .seconds(5))
+        for id in [1, 2] as [Int32] { try cluster.move(id) }
+        if !startTogether {
+            for id in [1, 3] as [Int32] { try cluster.fixture.start(id) }
+            try cluster.fixture.advance(by: .seconds(10))
+        }
+        try cluster.start()
+        #expect(cluster.restoredNodes == [1, 2])
+        #expect(try cluster.consume(on: 3) == Self.all)
+    }
+
+    @Test func aPeerThatHasKeptRunningConfirmsAMoveAlone() throws {
+        let cluster = try running(nodes: 3)
+        try cluster.fixture.stop(3)
+        try cluster.move(1)
+        try cluster.fixture.start(1)
+        try cluster.fixture.advance(by: .seconds(10))
+        #expect(cluster.restoredNodes == [] && cluster.leader != nil)
+    }
+
     @Test func restoredNodesConfirmNoLateOneEvenAfterARestart() throws {
         let disks = try Self.three.get()
         let cluster = SmallCluster(disks.latest.mapValues { $0.copyFiles() }, at: disks.now)
