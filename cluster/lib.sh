@@ -126,12 +126,29 @@ start_node() {
     done
 }
 
+# Prints the log of node $1, and fails, unless it is running.
+require_running() {
+    process_of "$1" >/dev/null || { tail -20 "$(node_dir "$1")/log" >&2; die "node $1 did not start; see $(node_dir "$1")/log"; }
+}
+
+# Forms a cluster of the empty nodes. The attempts are short, so that a node that has exited is reported at once.
+bootstrap_cluster() {
+    local node output
+    for _ in $(seq 30); do
+        output=$("$MARTLET" cluster init --data-dir "$(node_dir 1)/data" --timeout 1 2>&1) || sleep 0.1
+        # The command also fails if the nodes have joined one that was added outside this directory.
+        [ ! -e "$(node_dir 1)/data/cluster" ] || return 0
+        for node in $(seq "$NODES"); do require_running "$node"; done
+    done
+    die "$output"
+}
+
 # Waits until node $1 serves clients; prints its log if it exits instead.
 await_node() {
     local node=$1 dir
     dir=$(node_dir "$node")
     for _ in $(seq 300); do
-        process_of "$node" >/dev/null || { tail -20 "$dir/log" >&2; die "node $node did not start; see $dir/log"; }
+        require_running "$node"
         (exec 3<>"/dev/tcp/127.0.0.1/$(door_port "$node")") 2>/dev/null && return 0
         sleep 0.1
     done

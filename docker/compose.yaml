@@ -44,6 +44,8 @@ x-node: &node
 
 x-settings: &settings
   MARTLET_PEERS: 1@martlet-1:9094,2@martlet-2:9094,3@martlet-3:9094
+  # This list has every node, so the nodes need no `martlet cluster init`: they bootstrap only if all of them are empty. Keep it complete.
+  MARTLET_JOIN_ONLY: "false"
   MARTLET_PEER_LISTEN: 0.0.0.0:9094
   # Two listeners, because clients on the host and clients in containers need different advertised addresses.
   MARTLET_LISTEN: HOST://0.0.0.0:9093,DOCKER://0.0.0.0:9092

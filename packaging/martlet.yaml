@@ -28,7 +28,7 @@ admin-listen: 127.0.0.1:9095
 #log-format: text
 
 # ---- An example for the first node of three. One node that has run on its own can keep its data, and the others must
-# start empty: see docs/operate/deploy.md.
+# start empty. If all are empty, they wait for `martlet cluster init --data-dir /var/lib/martlet` on one: see docs/operate/deploy.md.
 
 # This node's id, and the list of all nodes. The list must be the same on every machine.
 #node.id: 1

@@ -17,15 +17,13 @@ struct ClusterEntry {
 
     /// How often to check whether the other nodes have connected.
     private static let retry: Duration = .milliseconds(20)
-    /// How long the handshake with a node at the greatest supported distance takes.
-    private static let handshakeMax: Duration = .milliseconds(1500)
 
     /// Returns once this node belongs to a cluster and has stored that on disk. Waits for the other nodes without a timeout.
     /// - Parameter tls: nil if the nodes use plaintext.
     static func make(
-        _ options: ServeOptions, tls: TLSPeers?, disk: any Disk, loops: LoopPool, environment: any NodeEnvironment, logger: Logger
+        _ options: ServeOptions, tls: TLSPeers?, requests: InitRequests, loops: LoopPool, environment: any NodeEnvironment, logger: Logger
     ) async throws -> ClusterEntry {
-        var random = environment.random(for: "cluster")
+        let disk = environment.disk
         // From a generator of its own: SCRAM uses the directory id as a secret.
         var secret = environment.random(for: "directory id")
         try IdentityCopies(environment).reconcile()
@@ -39,14 +37,14 @@ struct ClusterEntry {
             guard known != nil || options.expectedNodes == 1 else {
                 throw ConfigurationError("\(options.dataDirectory) is empty, and expected-nodes waits for other nodes: give --peers")
             }
-            let cluster = known ?? ClusterIdentity(number: max(1, random.next()), founders: [own])
+            let cluster = known ?? ClusterIdentity(bootstrappedBy: [own])
             guard cluster.founders == [own] else {
-                let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
                 throw ConfigurationError(
-                    "\(options.dataDirectory) belongs to a cluster that was bootstrapped by nodes \(founders): give their addresses with --peers"
+                    "\(options.dataDirectory) belongs to a cluster that was bootstrapped by \(cluster.founderNames): give their addresses with --peers"
                 )
             }
             if known == nil { try store(cluster, environment) }
+            requests.report(InitStatus(of: own, in: cluster), hasCluster: true)
             return ClusterEntry(mesh: nil, cluster: cluster, router: nil)
         }
         let peers = options.peers.others(than: options.node.id)
@@ -60,19 +58,21 @@ struct ClusterEntry {
             configuration.objection = { node, channel in tls.objection(to: node, on: channel) }
         }
         let mesh = PeerMesh(configuration, loops: loops, log: { level, message in environment.log(level, message) })
-        let router = PeerEventRouter(Founding(own: own, peers: peers.map(\.node), nodeCount: options.expectedNodes))
+        let router = PeerEventRouter(
+            Founding(own: own, peers: peers.map(\.node), nodeCount: options.expectedNodes, joinsOnly: options.joinsOnly))
         try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: router)
         if let known {
+            requests.report(InitStatus(of: own, in: known), hasCluster: true)
             if known.founders == [own] { try await confirm(options, peers.map(\.node), router) }
             return ClusterEntry(mesh: mesh, cluster: known, router: router)
         }
-        // A node that joined later is not among the peers, but keeps dialling them. It needs this long to reveal its cluster.
-        let quiet = options.node.limits.peers.retryMax * 1.25
-        let cluster = try await found(router, number: options.joinsOnly ? nil : random.next(), after: quiet, logger)
+        let search = ClusterSearch(options: options, router: router, requests: requests, disk: disk, logger: logger)
+        let cluster = try await search.run()
         try store(cluster, environment)
+        try search.removeFiles()
+        requests.report(InitStatus(of: own, in: cluster), hasCluster: true)
         mesh.introduce(PeerIntroduction(voter: own, cluster: cluster.number, founders: cluster.founders))
-        let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
-        logger.info("this node \(cluster.founders.contains(own) ? "bootstraps" : "joins") the cluster of nodes \(founders)")
+        logger.info("this node \(cluster.founders.contains(own) ? "bootstraps" : "joins") the cluster of \(cluster.founderNames)")
         return ClusterEntry(mesh: mesh, cluster: cluster, router: router)
     }
 
@@ -98,33 +98,6 @@ struct ClusterEntry {
             with an empty data directory to join their cluster, or without \
             --peers to keep its own [wrong_cluster]
             """)
-    }
-
-    private static func found(_ router: PeerEventRouter, number: UInt64?, after quiet: Duration, _ logger: Logger) async throws
-        -> ClusterIdentity
-    {
-        let began = ContinuousClock.now
-        var earliest = began + quiet
-        var waited = 0
-        while true {
-            // A handshake takes several round trips. The time until the other founders have connected shows how long that is.
-            if !router.missing.isEmpty { earliest = min(ContinuousClock.now, began + handshakeMax) + quiet }
-            if let cluster = router.outcome(number: ContinuousClock.now < earliest ? nil : number) { return cluster }
-            try await Task.sleep(for: retry)
-            waited += 1
-            guard waited % 250 == 0 else { continue }
-            ServiceManager(logger: logger).reportWaiting("waiting for the other nodes of the cluster", needsOtherNodes: true)
-            guard number != nil else {
-                logger.warning("still waiting for a node of an existing cluster: to bootstrap a new one, start without join-only")
-                continue
-            }
-            let missing = router.missing.map { "\($0)" }.joined(separator: ", ")
-            let count = router.missingCount
-            let others = count > 0 ? "\(count) more of the expected-nodes" : "the node with the lowest id"
-            // [waiting_for_peers] A new cluster needs all nodes in `peers` to bootstrap. Remedy: Start them, and check their addresses and
-            // certificates.
-            logger.warning("still waiting for \(missing.isEmpty ? others : "nodes \(missing)") to form the cluster [waiting_for_peers]")
-        }
     }
 
     /// Keeps a node whose metadata is below its levels out of Raft while nodes of an older release run. Otherwise a sole voter, or two

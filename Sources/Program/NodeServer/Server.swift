@@ -131,7 +131,7 @@ package struct Server {
         let watcher = files.watch(environment)
         let peerTLS = options.peerTLS.map { TLSPeers(tls[$0], policy: $0.policy, environment: environment) }
         let entry = try await ClusterEntry.make(
-            options, tls: peerTLS, disk: disk, loops: cores.pool, environment: environment, logger: logger)
+            options, tls: peerTLS, requests: adminConfiguration.initRequests, loops: cores.pool, environment: environment, logger: logger)
         configuration.firstVoters = entry.cluster.founders
         let node = try Node(configuration, features: allFeatures, environment: environment, peers: entry.mesh ?? NoPeers())
         importDialler?.attach(node.gateway.schemas)

@@ -210,7 +210,8 @@ def blocks_of_section(page: str, heading: str) -> list[str]:
 
 
 def test_the_manual_sets_up_three_machines_that_have_only_the_deb(packages: Path, root: Path, links: Links, tmp_path: Path) -> None:
-    install, create_certificates, place_certificates, settings, start, create_profile = blocks_of_section("docs/operate/deploy.md", "## systemd")
+    steps = blocks_of_section("docs/operate/deploy.md", "## systemd")
+    install, create_certificates, place_certificates, settings, start, bootstrap, create_profile = steps
     [copy_scripts] = blocks_of_section("docs/start/install.md", "## Package contents")
     [package] = packages.glob("*.deb")
     machines = {number: root / f"broker{number}" for number in links.numbers}
@@ -248,6 +249,7 @@ def test_the_manual_sets_up_three_machines_that_have_only_the_deb(packages: Path
             stack.callback(stack.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)).kill)
         for number in machines:
             run_on(number, start)
+        assert "bootstrapped the cluster" in run_on(3, bootstrap)
         assert "all is well" in run_on(2, create_profile + "until martlet cluster status; do sleep 1; done")
         assert "first order" in run_on(2, "echo 'first order' | martlet produce orders\nmartlet consume orders").splitlines()
     assert "certs/client.pem" in run_on(3, copy_scripts + "scripts/certs certs")

@@ -48,8 +48,11 @@ def test_a_node_serves_clients_when_it_reports_ready(tmp_path_factory: pytest.Te
 def test_nodes_can_be_started_one_after_another(tmp_path: Path) -> None:
     flags = ["--listen", "127.0.0.1:0", "--peers", "1@127.0.0.1:{},2@127.0.0.1:{}".format(*free_ports(2))]
     # The first round bootstraps the cluster, and the second is a cold start.
-    for _ in range(2):
+    for is_new in (True, False):
         with service(tmp_path / "1", *flags, "--node-id", "1") as first:
-            assert status_when_ready(first).startswith("not serving clients: ")
+            status = status_when_ready(first)
+            assert status.startswith("not serving clients: ") and ("martlet cluster init" in status) == is_new
             with service(tmp_path / "2", *flags, "--node-id", "2"):
+                if is_new:
+                    subprocess.run([binary(), "cluster", "init", "--data-dir", tmp_path / "2"], check=True, timeout=DEADLINE)
                 until("the first node serves", lambda: status_when_ready(first) == "serving clients")

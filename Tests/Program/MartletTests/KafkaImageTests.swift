@@ -114,6 +114,13 @@ final class KafkaImageTests {
         #expect(try options(own, Self.kraft, Self.three).peerTLS?.policy.peerCertificate == .required)
     }
 
+    @Test func kafkasVariablesNeedNoInit() throws {
+        #expect(try !options(Self.kraft, Self.three).joinsOnly)
+        #expect(try !options("KAFKA_ZOOKEEPER_CONNECT=zk:2181\nKAFKA_BROKER_ID=2\nMARTLET_PEERS=1@localhost:1,2@localhost:2").joinsOnly)
+        #expect(try options(Self.kraft, Self.three, "MARTLET_JOIN_ONLY=true").joinsOnly)
+        #expect(try options("MARTLET_PEERS=1@localhost:1,2@localhost:2").joinsOnly)
+    }
+
     @Test func brokersThatWouldEachBeAClusterAreRejectedUnlessTheyRanThatWay() throws {
         let zooKeeper = "KAFKA_ZOOKEEPER_CONNECT=zk:2181\nMARTLET_DATA_DIR=\(root)/data"
         for id in [0, 1] { #expect(try options(zooKeeper, "KAFKA_BROKER_ID=\(id)").node.id == NodeID(Int32(id))) }

@@ -33,6 +33,17 @@ struct KafkaPropertiesTests {
         #expect(read.listeners.map(\.address.description) == ["0.0.0.0:9092"])
     }
 
+    @Test(arguments: [
+        ("", false), ("join-only=true", true), ("peer-listen=localhost:1", true), ("peers=1@localhost:1", true),
+        ("peers=1@localhost:1,2@localhost:2", true), ("peers=1@localhost:1,2@localhost:2\njoin-only=false", false),
+        ("peers=1@localhost:1,2@localhost:2\nephemeral=true", false), ("controller.quorum.voters=1@localhost:1", false),
+        ("controller.quorum.voters=1@localhost:1,2@localhost:2", true),
+    ])
+    func aNodeThatOthersCanReachOnlyJoins(lines: String, joinsOnly: Bool) throws {
+        let settings = try ConfigFile.parse("node.id=1\n" + lines, path: "server.properties")
+        #expect(try ServeOptions(places: [settings]).joinsOnly == joinsOnly)
+    }
+
     @Test func aListenerHasItsOwnConnectionLimit() throws {
         #expect(try options("listener.name.client.max.connections=5").listeners[0].connectionsMax == 5)
         #expect(try options("max.connections=5").listeners[0].connectionsMax == nil)

@@ -69,7 +69,8 @@ archive.{{ $key }}: {{ quote $value }}
     {{- fail (printf "config: remove %s, which the chart sets" .) }}
   {{- end }}
 {{- end }}
-{{- merge $own $config | toYaml }}
+{{- /* The nodes need no `cluster init`: start.sh lets them bootstrap only if every pod has shown that it is empty. */}}
+{{- merge $own $config (dict "join-only" "false") | toYaml }}
 {{- end }}
 
 {{/* What the nodes demand of clients, one on each line. The cluster must agree before its nodes drop one of these. */}}

@@ -4,7 +4,7 @@ package import Environment
 ///
 /// It includes the initial voters of the metadata group, because every member must start from the same configuration.
 package struct ClusterIdentity: Hashable, Sendable {
-    /// Chosen at random when the cluster is bootstrapped; never 0.
+    /// Random; never 0.
     package var number: UInt64
     /// The initial voters, sorted.
     package var founders: [VoterID]
@@ -14,7 +14,19 @@ package struct ClusterIdentity: Hashable, Sendable {
         self.founders = founders.sorted()
     }
 
-    static let path = "cluster"
+    /// A new cluster. Its number derives from the founders' random directory ids, so founders that bootstrap at the same time agree.
+    package init(bootstrappedBy founders: [VoterID]) {
+        let number = founders.sorted().reduce(UInt64(0)) { number, founder in
+            var random = SeededRandom(seed: number ^ founder.directory)
+            return random.next()
+        }
+        self.init(number: max(1, number), founders: founders)
+    }
+
+    /// For messages: `nodes 1, 2, 3`.
+    package var founderNames: String { (founders.count == 1 ? "node " : "nodes ") + founders.map { "\($0.node)" }.joined(separator: ", ") }
+
+    package static let path = "cluster"
     private static let formatVersion = "martlet-cluster 1"
 
     /// - Returns: nil if the directory does not belong to a cluster yet.
@@ -42,7 +54,7 @@ package struct ClusterIdentity: Hashable, Sendable {
         return "\(Self.formatVersion)\nnumber \(String(number, radix: 16))\n" + voters.joined()
     }
 
-    init?(text: String) {
+    package init?(text: String) {
         let lines = text.split(separator: "\n").map { $0.split(separator: " ") }
         guard lines.count >= 3, text.hasPrefix(Self.formatVersion + "\n"), lines[1].count == 2, lines[1][0] == "number",
             let number = UInt64(lines[1][1], radix: 16), number != 0

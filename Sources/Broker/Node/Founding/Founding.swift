@@ -1,26 +1,27 @@
 package import Environment
 package import PeerProtocol
 
-/// Decides whether a new node bootstraps a cluster or joins an existing one.
+/// Decides whether a node with an empty data directory joins an existing cluster, bootstraps a new one, or waits.
 ///
-/// A node that starts with an empty data directory introduces itself to its configured peers. When the node with the lowest id has heard
-/// from all of them, and none belongs to a cluster, it bootstraps one with them as the voters. The others adopt that cluster. A node that
-/// hears of an existing cluster joins it instead. A node that lost its disk therefore cannot bootstrap a second cluster, and cannot vote
-/// under its former identity.
+/// The node introduces itself to its peers, and joins the first cluster that it hears of. It cannot tell a first start from a lost disk, so
+/// it bootstraps only on request, and only if all of its peers are connected and empty. They become the voters, and adopt the cluster.
 package struct Founding: Sendable {
     private let own: VoterID
     /// All nodes that are to bootstrap the cluster, including this one.
     private let expected: Set<NodeID>
     private let nodeCount: Int
+    private let joinsOnly: Bool
     private var introduced: [NodeID: PeerIntroduction] = [:]
 
     /// - Parameters:
     ///   - peers: the other nodes, as the configuration names them.
     ///   - nodeCount: how many nodes must be connected, including this one. Those outside `peers` do not become voters, but may reveal an
     ///     existing cluster.
-    package init(own: VoterID, peers: [NodeID], nodeCount: Int) {
+    ///   - joinsOnly: false if the node with the lowest id needs no request.
+    package init(own: VoterID, peers: [NodeID], nodeCount: Int, joinsOnly: Bool) {
         self.own = own
         self.nodeCount = nodeCount
+        self.joinsOnly = joinsOnly
         expected = Set(peers).union([own.node])
     }
 
@@ -36,14 +37,17 @@ package struct Founding: Sendable {
     /// How many nodes must still connect, whether they are among the peers or not.
     package var missingCount: Int { max(0, nodeCount - 1 - introduced.count) }
 
-    /// The cluster that this node belongs to; nil if that is not known yet.
-    /// - Parameter number: a random number, which identifies the cluster if this node bootstraps it. With nil, it only joins.
-    package func outcome(number: UInt64?) -> ClusterIdentity? {
-        for peer in introduced.values.sorted(by: { $0.voter < $1.voter }) where peer.cluster != 0 {
-            return ClusterIdentity(number: peer.cluster, founders: peer.founders)
-        }
-        guard let number, missing.isEmpty, missingCount == 0, expected.min() == own.node else { return nil }
-        let others = introduced.values.filter { expected.contains($0.voter.node) }.map(\.voter)
-        return ClusterIdentity(number: max(1, number), founders: (others + [own]).sorted())
+    /// The cluster that a connected node belongs to.
+    package var existingCluster: ClusterIdentity? {
+        let peer = introduced.values.filter { $0.cluster != 0 }.min { $0.voter < $1.voter }
+        return peer.map { ClusterIdentity(number: $0.cluster, founders: $0.founders) }
+    }
+
+    /// The cluster that this node may bootstrap now.
+    /// - Parameter isRequested: whether `martlet cluster init` is running against this node.
+    package func newCluster(isRequested: Bool) -> ClusterIdentity? {
+        guard isRequested || (!joinsOnly && expected.min() == own.node) else { return nil }
+        guard existingCluster == nil, missing.isEmpty, missingCount == 0 else { return nil }
+        return ClusterIdentity(bootstrappedBy: introduced.values.map(\.voter).filter { expected.contains($0.node) } + [own])
     }
 }

@@ -24,14 +24,8 @@ package final class PeerEventRouter: PeerEvents {
 
     package init(_ founding: Founding) { state = Mutex(State(founding: founding)) }
 
-    /// The cluster that this node belongs to, once that is known.
-    package func outcome(number: UInt64?) -> ClusterIdentity? { state.withLock { $0.founding.outcome(number: number) } }
-
-    /// The nodes that the bootstrap is still waiting for.
-    package var missing: [NodeID] { state.withLock { $0.founding.missing } }
-
-    /// How many more nodes the bootstrap needs, including those outside the peers.
-    package var missingCount: Int { state.withLock { $0.founding.missingCount } }
+    /// What an empty node has heard so far.
+    package var founding: Founding { state.withLock { $0.founding } }
 
     /// Whether a connection attempt has ended for each of these nodes.
     package func hasTried(_ nodes: [NodeID]) -> Bool { state.withLock { $0.tried.isSuperset(of: nodes) } }

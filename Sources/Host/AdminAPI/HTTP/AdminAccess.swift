@@ -18,6 +18,11 @@ package struct AdminAccess: Sendable {
 
     package func admits(authorization: String?, hasCertificate: Bool) -> Bool {
         if token == nil && !takesCertificates || takesCertificates && hasCertificate { return true }
+        return isToken(authorization)
+    }
+
+    /// Whether a token is set, and the header presents it.
+    func isToken(_ authorization: String?) -> Bool {
         guard let token, let authorization else { return false }
         let parts = authorization.split(separator: " ", maxSplits: 1)
         return parts.count == 2 && parts[0].lowercased() == "bearer" && Self.isSame(String(parts[1]), token())

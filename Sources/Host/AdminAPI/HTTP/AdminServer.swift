@@ -21,6 +21,7 @@ package final class AdminServer: Sendable {
         /// The lines of /debug/settings. They must not contain secrets.
         package var settings: [String] = []
         package var recentLog = RecentLog()
+        package let initRequests = InitRequests()
         /// Nil if the node keeps no audit log.
         package var audit: AuditLog?
         package var access = AdminAccess()

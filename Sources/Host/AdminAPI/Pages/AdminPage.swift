@@ -1,6 +1,6 @@
 import NIOHTTP1
 
-/// The admin pages, by path. All but `logLevel` are read-only.
+/// The admin pages, by path. All but `logLevel` and `bootstrap` are read-only.
 enum AdminPage: String {
     case overview = "/"
     case live = "/live"
@@ -16,6 +16,7 @@ enum AdminPage: String {
     case cpuProfile = "/debug/pprof/profile"
     case memoryProfile = "/debug/pprof/heap"
     case logLevel = "/log-level"
+    case bootstrap = "/init"
 
     /// The path prefix of the web console.
     static let console = "/console/"
@@ -38,6 +39,7 @@ enum AdminPage: String {
         /debug/pprof/profile a CPU profile for pprof; ?seconds=10 sets its length
         /debug/pprof/heap    the memory in use, and the allocations during that time
         /log-level           debug, info, warning or error; PUT changes it
+        /init                POST with the admin token bootstraps a new cluster, as martlet cluster init does
         """
 
     /// Extra slashes in `path` are ignored.
@@ -56,6 +58,11 @@ enum AdminPage: String {
     /// The longest that the page waits on purpose.
     var delayMax: Duration { self == .cpuProfile || self == .memoryProfile ? .seconds(ProfilePage.secondsMax) : .zero }
 
-    /// Every page supports GET and HEAD.
-    var methods: [HTTPMethod] { self == .logLevel ? [.GET, .HEAD, .PUT] : [.GET, .HEAD] }
+    var methods: [HTTPMethod] {
+        switch self {
+        case .bootstrap: [.POST]
+        case .logLevel: [.GET, .HEAD, .PUT]
+        default: [.GET, .HEAD]
+        }
+    }
 }

@@ -56,7 +56,7 @@ extension AdminRouter {
 
     private func findObstacle(needsLeaders: Bool) -> String? {
         switch stage {
-        case .starting: "this node is looking for its cluster, or loading its data from disk"
+        case .starting: initRequests.obstacle
         case .opened(let node, _): node.obstacle() ?? "this node is about to accept clients"
         case .serving(let node, _, _): node.obstacle(needsLeaders: needsLeaders, isServing: true)
         case .stopping: "this node is stopping"

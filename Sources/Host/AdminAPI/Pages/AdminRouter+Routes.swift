@@ -81,6 +81,7 @@ extension AdminRouter {
             audit?.record(event)
             reply(response)
         case .logLevel: reply(.text(.ok, logLevel.level.name))
+        case .bootstrap: reply(requestInit(authorization: request.authorization))
         }
     }
 }

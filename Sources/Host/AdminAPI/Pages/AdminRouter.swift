@@ -30,6 +30,7 @@ final class AdminRouter: HTTPRouter {
     let logLevel: LogThreshold
     let settings: [String]
     let recentLog: RecentLog
+    let initRequests: InitRequests
     let audit: AuditLog?
     let access: AdminAccess
     let hosts: AdminHosts?
@@ -47,6 +48,7 @@ final class AdminRouter: HTTPRouter {
         logLevel = configuration.logLevel
         settings = configuration.settings
         recentLog = configuration.recentLog
+        initRequests = configuration.initRequests
         audit = configuration.audit
         access = configuration.access
         hosts = configuration.hosts

@@ -66,7 +66,6 @@ package struct NewNodeCommand {
     package func instructions(for node: Int32) -> [String] {
         var lines = ["Replace \(host) with the new node's address, and DIRECTORY with its data directory."]
         if needsRack { lines.append("Replace RACK with its rack or zone. No replica moves to a node without one.") }
-        lines.append("Also set join-only on the existing nodes. If they lose their disks, they then wait for this node's data.")
         if !files.isEmpty {
             lines.append(
                 "It needs these files, with a certificate of its own (scripts/certs DIR node node-\(node) \(host)): "

@@ -42,6 +42,7 @@ struct ImageSettings {
             try moveAdminPort()
             deriveLogLevel()
         }
+        if self[OwnKey.peers.rawValue] == nil { missingPeers = objectionToRunningAlone }
         // Kafka's start script also reads KAFKA_OPTS without a container.
         if describesBroker || own[OwnKey.listen.rawValue]?.key == BrokerConfigs.listeners.name { try deriveJaas() }
         if self[OwnKey.dataDir.rawValue] == nil { suggest(try image.mountedDataDirectory()) }
@@ -164,10 +165,7 @@ struct ImageSettings {
             let voters = ConfigKind.list(initial.value).map { $0.replacing(#/:[\w-]{22}$/#, with: "") }
             suggest(initial.with(KafkaQuorum.voters, voters.joined(separator: ",")))
         }
-        guard let voters = self[OwnKey.peers.rawValue] else {
-            missingPeers = objectionToRunningAlone
-            return
-        }
+        guard let voters = self[OwnKey.peers.rawValue] else { return }
         // A container's name may not resolve yet when it starts, so bind where the controller would.
         let peers = try PeerList(voters).peers
         guard own[OwnKey.peers.rawValue] == nil, peers.count > 1, !peers.allSatisfy(\.address.host.isLoopbackHost),
@@ -179,17 +177,18 @@ struct ImageSettings {
     /// Brokers that found each other through ZooKeeper or a dynamic quorum do not name each other. A single one has the id 0 or 1, or none,
     /// and keeps one replica.
     private var objectionToRunningAlone: ConfigurationError? {
-        guard let finder = derived["zookeeper.connect"] ?? derived["controller.quorum.bootstrap.servers"] else { return nil }
+        guard let finder = self["zookeeper.connect"] ?? self["controller.quorum.bootstrap.servers"] else { return nil }
         let keys = [
             BrokerConfigs.nodeID.name, BrokerConfigs.defaultReplicationFactor.name, "min.insync.replicas",
             "offsets.topic.replication.factor",
             "transaction.state.log.replication.factor",
         ]
         guard let sign = keys.compactMap({ self[$0] }).first(where: { (Int($0.value) ?? 1) > 1 }) else { return nil }
+        let peers = own[finder.key] == nil ? "MARTLET_PEERS" : "the setting peers"
         return ConfigurationError(
             finder,
             "\(sign.key)=\(sign.value) suggests several brokers, but Martlet does not find them through \(finder.key), "
-                + "and each would be a cluster of its own: on every broker, list them in MARTLET_PEERS, "
+                + "and each would be a cluster of its own: on every broker, list them in \(peers), "
                 + "for instance 1@kafka1:9094,2@kafka2:9094,3@kafka3:9094; if this is the only broker, remove \(finder.key)")
     }
 

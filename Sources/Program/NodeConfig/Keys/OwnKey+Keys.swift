@@ -166,8 +166,9 @@ extension OwnKey {
         "accept-data-loss", .flag, standard: "false", allowed: "true or false",
         "Give up acknowledged data that is damaged, missing or impossible to apply, if no other node can repair it. Use it for one start.")
     package static let joinOnly = Self(
-        "join-only", .flag, standard: "false", allowed: "true or false",
-        "With an empty data directory, wait for an existing cluster and never bootstrap one. Set it once the cluster exists.")
+        "join-only", .flag, standard: "true with peers or peer-listen, except in place of a Kafka image", allowed: "true or false",
+        "With an empty data directory, wait for an existing cluster or for martlet cluster init. If false, empty peers bootstrap one "
+            + "by themselves, even if an unreachable node outside peers has the data of another.")
     package static let expectedNodes = Self(
         "expected-nodes", .int("number"), standard: "the nodes in peers", allowed: "1 or more",
         "Bootstrap a cluster only once this many nodes have connected, including those outside peers. One of them may have the "

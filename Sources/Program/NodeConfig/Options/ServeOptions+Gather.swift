@@ -39,6 +39,7 @@ extension ServeOptions {
         options.replacesKafka = kafka.describesBroker || (image.isReplaced && config?.hasSuffix(".properties") == true)
         options.isInContainer = image.isPresent || image.isReplaced
         options.warnings += kafka.warnings + earlier.warnings
+        if let error = kafka.missingPeers { options.warnings.append("this node keeps running alone, because it has data: \(error)") }
         options.warnings += unknown.map(EnvironmentSettings.warning)
         try options.placeEphemeralData(environment)
         options.warnings += exposedFiles(options.given) + exposedData(options.dataDirectory)

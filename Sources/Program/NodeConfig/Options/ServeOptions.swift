@@ -11,8 +11,8 @@ package struct ServeOptions {
     package var dataDirectory = NodeDefaults.dataDirectory
     /// Whether the data ends with the process.
     package var isEphemeral = false
-    /// Whether an empty data directory must not lead to a new cluster.
-    package var joinsOnly = false
+    /// The value of `join-only`; nil for the default, which ``joinsOnly`` has.
+    private var joinOnlySetting: Bool?
     /// How many nodes must have connected before a cluster is bootstrapped, including this one.
     package var expectedNodes = 1
     /// Where to report the ports once the node serves clients; `-` for standard output.
@@ -151,12 +151,13 @@ package struct ServeOptions {
             node.features = known.lowerBound...level
             warnings.append(
                 "\(key.rawValue): this node supports no feature level above \(level), although its release supports \(known.upperBound)")
-        case .ephemeral, .acceptDataLoss, .joinOnly:
+        case .ephemeral, .acceptDataLoss:
             guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.allowed) }
-            let flag: WritableKeyPath<Self, Bool> =
-                key == .ephemeral ? \.isEphemeral : key == .joinOnly ? \.joinsOnly : \.node.acceptsDataLoss
-            self[keyPath: flag] = isOn
+            if key == .ephemeral { isEphemeral = isOn } else { node.acceptsDataLoss = isOn }
             if key == .acceptDataLoss, isOn { warnings.append("\(key.rawValue): remove this setting after this start") }
+        case .joinOnly:
+            guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.allowed) }
+            joinOnlySetting = isOn
         case .expectedNodes:
             guard let count = Int(value), count >= 1 else { throw ConfigurationError(setting, allowed: key.allowed) }
             expectedNodes = count
@@ -213,6 +214,18 @@ package struct ServeOptions {
 }
 
 extension ServeOptions {
+    /// Whether an empty data directory leads to a new cluster only through `martlet cluster init`.
+    ///
+    /// By default that holds for every node that other nodes can reach. The exceptions have no data to keep, or stand in for a Kafka
+    /// image or a single broker, which people start without such a step.
+    package var joinsOnly: Bool {
+        if let joinOnlySetting { return joinOnlySetting }
+        guard !isEphemeral, !replacesKafka else { return false }
+        guard peerListen == nil else { return true }
+        let isSingleBroker = peers.others(than: node.id).isEmpty && given.contains { $0.key == KafkaQuorum.voters }
+        return !peers.isEmpty && !isSingleBroker
+    }
+
     /// This node's bind address and advertised address for other nodes. Both come from the list of peers, unless they are set explicitly.
     /// Nil if this node has no peers.
     package func peerAddresses() throws(ConfigurationError) -> (listen: HostPort, advertised: HostPort)? {

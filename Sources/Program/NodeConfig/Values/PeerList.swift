@@ -29,6 +29,10 @@ package struct PeerList: Equatable {
         guard !peers.isEmpty else { throw ConfigurationError(setting, allowed: Self.allowed) }
     }
 
+    package var isEmpty: Bool { peers.isEmpty }
+
+    package func contains(_ node: NodeID) -> Bool { address(of: node) != nil }
+
     func address(of node: NodeID) -> HostPort? { peers.first { $0.node == node }?.address }
 
     package func others(than node: NodeID) -> [Peer] { peers.filter { $0.node != node } }

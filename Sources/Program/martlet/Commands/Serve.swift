@@ -9,7 +9,7 @@ struct Serve: AsyncParsableCommand {
         abstract: "Run a node.",
         discussion: """
             Without options it runs a single node that serves clients on 127.0.0.1:9092, stores data in ./martlet-data and creates \
-            topics automatically.
+            topics automatically. The nodes of a new cluster, with --peers, wait for `martlet cluster init`.
 
             Flags override environment variables, which override the configuration file. Each setting below has its own flag, the \
             same name in the file (YAML: data-dir, tls.certificate), and an environment variable such as MARTLET_DATA_DIR. Set all \

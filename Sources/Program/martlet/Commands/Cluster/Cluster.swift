@@ -7,6 +7,7 @@ struct Cluster: ParsableCommand {
             EXAMPLES
               martlet cluster status
               martlet cluster status --output json --bootstrap broker.example.com:9092
+              martlet cluster init --data-dir /var/lib/martlet
               martlet cluster nodes
               martlet cluster drain 2
               martlet cluster transfer --to 3 --topic orders
@@ -18,7 +19,8 @@ struct Cluster: ParsableCommand {
               martlet cluster configure log.retention.ms=86400000
             """,
         subcommands: [
-            ClusterStatus.self, ClusterNodes.self, DrainNode.self, ActivateNode.self, TransferLeaders.self, AddNode.self, RemoveNode.self,
+            InitCluster.self, ClusterStatus.self, ClusterNodes.self, DrainNode.self, ActivateNode.self, TransferLeaders.self, AddNode.self,
+            RemoveNode.self,
             BalanceNodes.self, CheckBackup.self, RecoverGroups.self, ConfigureCluster.self, UpgradeCluster.self,
         ])
 }
