@@ -227,7 +227,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletCredentialsUnusable
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"token_keys_missing|reload_failed|file_unusable|certificate_rejected|revocation_list_expired"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"token_keys_missing|token_keys_stale|reload_failed|file_unusable|certificate_rejected|revocation_list_refused|revocation_list_expired"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -293,7 +293,7 @@ groups:
             kind!~"limit_reached",
             kind!~"audit_incomplete",
             kind!~"certificate_ends",
-            kind!~"token_keys_missing|reload_failed|file_unusable|certificate_rejected|revocation_list_expired",
+            kind!~"token_keys_missing|token_keys_stale|reload_failed|file_unusable|certificate_rejected|revocation_list_refused|revocation_list_expired",
             kind!~"job_failing|not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",

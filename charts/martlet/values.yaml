@@ -75,7 +75,7 @@ tls:
   source: generated
   existingSecret: ""
   issuerRef: {}
-  # The lifetime of the nodes' certificate.
+  # The lifetime of the nodes' certificate. cert-manager still renews it every week, so that the nodes get a renewed CA in time.
   days: 730
   extraNames: []
   # The numbers of the generated CAs that the nodes trust. The first issues their certificate. To rotate, upgrade to [1, 2], [2, 1] and [2].

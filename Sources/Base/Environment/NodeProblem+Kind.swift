@@ -38,6 +38,10 @@ extension NodeProblem {
 
         package var description: String { rawValue }
 
+        /// Whether the node's replicas keep working, and a restart with other settings may be the remedy. Such a problem often strikes all
+        /// nodes, which must then be able to take turns: it does not keep another node with the same problem from stopping.
+        package var needsRestart: Bool { self == .servesNoClient || self == .tokenKeysMissing }
+
         /// Whether the node leaves the archive alone, because it is not its cluster's.
         package var barsArchive: Bool {
             [Kind.archiveNotOwned, .archiveMisplaced, .archiveAhead].contains(self)

@@ -29,6 +29,7 @@ extension NodeProblem.Kind {
         Self("audit_incomplete", .warning, mayStop: .anyNode),
         Self("certificate_ends", .degraded, mayStop: .noNode),
         Self("token_keys_missing", .unavailable, mayStop: .affectedNode),
+        Self("token_keys_stale", .degraded, mayStop: .anyNode),
         Self("job_failing", .degraded, mayStop: .anyNode),
         Self("not_compacted", .warning, mayStop: .anyNode),
         Self("not_archived", .warning, mayStop: .anyNode),
@@ -71,6 +72,7 @@ extension NodeProblem.Kind {
         Self("reload_failed", .degraded, mayStop: .noNode),
         Self("file_unusable", .degraded, mayStop: .anyNode),
         Self("certificate_rejected", .degraded, mayStop: .noNode),
+        Self("revocation_list_refused", .degraded, mayStop: .anyNode),
         Self("revocation_list_expired", .degraded, mayStop: .anyNode),
     ]
 }

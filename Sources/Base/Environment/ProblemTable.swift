@@ -75,12 +75,16 @@ extension NodeProblem.Kind {
     /// `audit.file` writable. After a flood, stop the client that the log names, or raise `limits.audit.bytes-per-second`. Alert:
     /// MartletAuditIncomplete.
     package static let auditIncomplete = Self("audit_incomplete", .warning, mayStop: .anyNode)
-    /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace it. A PEM text
-    /// needs a restart. Alert: MartletCertificateExpiring.
+    /// A node's certificate, or a CA on its path, has expired, so new connections fail. It is a warning for the 30 days before that.
+    /// Remedy: Replace it. A PEM text needs a restart, which this problem then does not forbid. Alert: MartletCertificateExpiring.
     package static let certificateEnds = Self("certificate_ends", .degraded, mayStop: .noNode)
     /// A node cannot read its OAuth provider's keys, and has saved none in the last day, so it accepts no token, and is not ready.
-    /// Remedy: Make the key URL work from that node, which retries by itself. Alert: MartletCredentialsUnusable.
+    /// Remedy: Make the key URL work from that node, which retries by itself, or restart it with the right URL. Alert:
+    /// MartletCredentialsUnusable.
     package static let tokenKeysMissing = Self("token_keys_missing", .unavailable, mayStop: .affectedNode)
+    /// A node cannot refresh its OAuth provider's keys. It keeps the previous ones, over a restart for a day. Remedy: Make the key URL work
+    /// from that node, which retries by itself, or restart it with the right URL. Alert: MartletCredentialsUnusable.
+    package static let tokenKeysStale = Self("token_keys_stale", .degraded, mayStop: .anyNode)
     /// A recurring job of a node, such as checkpoints, retention or scrubbing, has work, and has not succeeded for several of its periods.
     /// Remedy: Remove the cause that the problem names. The job retries by itself. Alert: MartletBackgroundWorkFailing.
     package static let jobFailing = Self("job_failing", .degraded, mayStop: .anyNode)

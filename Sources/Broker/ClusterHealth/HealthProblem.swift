@@ -46,6 +46,19 @@ package struct HealthProblem: Sendable, Equatable {
     }
 }
 
+extension [HealthProblem] {
+    /// Those that make it unsafe to stop the node.
+    package func forbiddingStop(of node: NodeID) -> [HealthProblem] {
+        let own = filter { $0.mayStop == .affectedNode && $0.culprits == [node] }.map(\.kind)
+        return filter { problem in
+            // The replicas of a broken node fall behind, and stopping it may be the remedy. A resumed upgrade restarts such a node too.
+            let isConsequence = !own.isEmpty && problem.kind == .underReplicated && problem.culprits.allSatisfy { $0 == node }
+            let isShared = problem.kind.needsRestart && own.contains(problem.kind)
+            return problem.forbidsStopping(node) && !isConsequence && !isShared
+        }
+    }
+}
+
 extension HealthProblem: Encodable {
     private enum Key: String, CodingKey { case kind, severity, mayStop, node, text, remedy }
 

@@ -12,6 +12,9 @@ package struct NodeReport: Sendable {
             self.end = end
         }
 
+        /// Whether it is from a setting that holds the PEM text. A node names that setting in place of a file.
+        var isText: Bool { ["ssl.keystore.certificate.chain", "ssl.truststore.certificates"].contains { file?.hasSuffix($0) == true } }
+
         /// Whole days until it expires; negative if it has expired.
         package func daysLeft(at now: WallTime) -> Int64 {
             Int64(((Double(end.milliseconds) - Double(now.milliseconds)) / 86_400_000).rounded(.down))

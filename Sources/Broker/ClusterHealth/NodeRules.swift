@@ -124,12 +124,12 @@ struct NodeRules {
             let days = certificate.daysLeft(at: facts.now)
             guard days < Self.certificateWarningDays else { continue }
             let name = certificate.file.map { "the certificate in \($0) on node \(node)" } ?? "the certificate that node \(node) presents"
-            problems.append(
-                HealthProblem(
-                    .certificateEnds, node: node,
-                    "\(name) \(days < 0 ? "expired" : "expires in \(days) days,") on \(certificate.end.day)",
-                    remedy: NodeProblem.certificateRemedy
-                ).asWarning(if: days >= 0))
+            var problem = HealthProblem(
+                .certificateEnds, node: node, "\(name) \(days < 0 ? "expired" : "expires in \(days) days,") on \(certificate.end.day)",
+                remedy: NodeProblem.certificateRemedy)
+            // If the other nodes reject the certificate, `certificate_rejected` still forbids the stop.
+            if certificate.isText { problem.mayStop = .anyNode }
+            problems.append(problem.asWarning(if: days >= 0))
         }
         return problems
     }

@@ -76,7 +76,7 @@ package struct Server {
             disk: disk, cores: cores, logger: logger, clock: clock, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax,
             checkpointThreads: options.node.limits.disk.checkpointThreads, replayWitness: CrashNotes(ifPossibleOn: disk, logger: logger))
         if let store { Self.visit(store, environment) }
-        let tls = try NodeTLS(options)
+        let tls = try NodeTLS(options, environment: environment)
         var files = NodeFiles(tls)
         if let store { files.addCredentials(of: store) }
         let adminTLS = options.admin.tls.map {

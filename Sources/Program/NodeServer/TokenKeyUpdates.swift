@@ -9,8 +9,8 @@ import TransportSecurity
 struct TokenKeyUpdates: Sendable {
     struct Problem: Error, CustomStringConvertible {
         let description: String
-        /// Set if the provider is up, but this node's CA file or bearer token does not fit it.
-        var kind: NodeProblem.Kind?
+        /// Whether the provider is up, but this node's CA file or bearer token does not fit it.
+        var isOwnFault = false
     }
 
     /// Where a node's first keys come from. An unresponsive provider may recover later.
@@ -30,6 +30,7 @@ struct TokenKeyUpdates: Sendable {
     /// For a provider that is down while the node has keys.
     private let outages: JobWatch
 
+    private static let outageRemedy = "make the key URL work from this node, which retries by itself, or restart it with the right URL"
     /// The timeout for a provider's whole response.
     private static let patience: Duration = .seconds(5)
     /// A token with an unknown key id triggers a refresh, but at most this often, because anybody can send such a token.
@@ -56,9 +57,7 @@ struct TokenKeyUpdates: Sendable {
         saved = SavedTokenKeys(of: options.address, number: number, environment)
         urgentFailures = environment.watch(.tokenKeys, patience: .zero)
         outages = environment.watch(.tokenKeys, patience: max(.seconds(30), options.backoff.upperBound * 3)) { _, cause in
-            NodeProblem(
-                .reloadFailed, "the token signing keys cannot be refreshed: \(cause ?? "")",
-                remedy: "make the key URL work from this node, which retries by itself; a restart keeps the keys only for a day")
+            NodeProblem(.tokenKeysStale, "the token signing keys cannot be refreshed: \(cause ?? "")", remedy: Self.outageRemedy)
         }
         let caFile = isSecure ? options.authorities : nil
         authorities = caFile.map {
@@ -125,13 +124,13 @@ struct TokenKeyUpdates: Sendable {
 
     private func report(_ error: Problem, hasKeys: Bool) {
         let remedy =
-            error.kind == nil
-            ? "make the key URL work from this node, which retries by itself"
-            : "correct the provider's CA file or bearer token file: the node reloads it at once"
-        let problem =
-            hasKeys
-            ? error.kind.map { NodeProblem($0, "the token signing keys cannot be refreshed: \(error)", remedy: remedy) }
-            : NodeProblem(.tokenKeysMissing, "no OAuth token is accepted without the token signing keys: \(error)", remedy: remedy)
+            error.isOwnFault ? "correct the provider's CA file or bearer token file: the node reloads it at once" : Self.outageRemedy
+        var problem: NodeProblem?
+        if !hasKeys {
+            problem = NodeProblem(.tokenKeysMissing, "no OAuth token is accepted without the token signing keys: \(error)", remedy: remedy)
+        } else if error.isOwnFault {
+            problem = NodeProblem(.tokenKeysStale, "the token signing keys cannot be refreshed: \(error)", remedy: remedy)
+        }
         (problem == nil ? urgentFailures : outages).noteSuccess(of: subject)
         (problem == nil ? outages : urgentFailures).noteFailure(of: subject, error.description, as: problem)
     }
@@ -158,14 +157,13 @@ struct TokenKeyUpdates: Sendable {
             response = try await request.sendFollowingRedirects()
         } catch {
             var problem = Problem(description: "\(options.address) cannot be read: \(error)")
-            if authorities != nil, case .tls(.notTrusted)? = error as? HTTPCall.Failure { problem.kind = .certificateRejected }
+            if authorities != nil, case .tls(.notTrusted)? = error as? HTTPCall.Failure { problem.isOwnFault = true }
             throw problem
         }
         guard response.status == 200 else {
             let rejectsToken = bearerToken != nil && [401, 403].contains(response.status)
             throw Problem(
-                description: "\(options.address) returned status \(response.status) instead of keys",
-                kind: rejectsToken ? .reloadFailed : nil)
+                description: "\(options.address) returned status \(response.status) instead of keys", isOwnFault: rejectsToken)
         }
         try Self.use(response.text, options)
         saved.save(response.text)

@@ -189,7 +189,39 @@ struct HealthVerdictTests {
 
     /// Those of three nodes that may stop.
     private func stoppable(_ verdict: HealthVerdict) -> [Int32] {
-        [1, 2, 3].filter { node in !verdict.problems.contains { $0.forbidsStopping(NodeID(node)) } }
+        [1, 2, 3].filter { verdict.problems.forbiddingStop(of: NodeID($0)).isEmpty }
+    }
+
+    @Test func noProblemForbidsTheRestartThatIsItsRemedy() throws {
+        let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/reference/problems.md")
+        let rows = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").map { $0.split(separator: "|") }
+        let kinds = HealthProblem.Kind.all.filter { kind in
+            rows.contains { $0.first == " `\(kind)` " && $0.last?.lowercased().contains("restart") == true }
+        }
+        try #require(Set(kinds).isSuperset(of: [.certificateEnds, .servesNoClient, .tokenKeysMissing]))
+        for kind in kinds {
+            for nodes in [[2], [2, 3], [1, 2, 3]] {
+                let found =
+                    kind == .certificateEnds ? expired("ssl.keystore.certificate.chain", on: nodes) : report(kind.rawValue, on: nodes)
+                #expect(!found.isWell && nodes.allSatisfy { stoppable(found).contains(Int32($0)) }, "\(kind) on \(nodes)")
+            }
+        }
+    }
+
+    @Test func aRestartThatWouldLoseSomethingStaysForbidden() {
+        #expect(stoppable(expired("/etc/martlet/ca.pem", on: [2])) == [])
+        #expect(stoppable(report("reload_failed")) == [])
+        #expect(stoppable(report("serves_no_client", on: [2, 3])) == [2, 3])
+        // The majority would depend on a node whose replicas do not work.
+        for kind in ["lost_history", "out_of_files", "replica_offline", "writes_stalled"] {
+            #expect(stoppable(report(kind, on: [2, 3])) == [] && stoppable(report(kind, on: [2])) == [2], "\(kind)")
+        }
+    }
+
+    private func expired(_ file: String, on nodes: [Int]) -> HealthVerdict {
+        verdict { facts in
+            for node in nodes { facts.nodes[node - 1].report?.certificates = [.init(file: file, end: WallTime(milliseconds: 1))] }
+        }
     }
 
     private func report(_ kind: String, on nodes: [Int] = [2]) -> HealthVerdict {

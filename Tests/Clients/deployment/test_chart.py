@@ -45,6 +45,7 @@ def test_cert_manager_and_node_ports_cover_every_node() -> None:
     resources = render(replicas=4, external=external, tls={"source": "cert-manager", "issuerRef": {"name": "ca"}})
     certificate = resources["Certificate/martlet"]["spec"]
     assert {"node-3", "martlet-3.prod.svc", "martlet.prod.svc"} <= set(certificate["dnsNames"])
+    assert int(certificate["duration"][:-1]) - int(certificate["renewBefore"][:-1]) == 7 * 24, "a renewed CA arrives with the next certificate"
     assert certificate["ipAddresses"] == ["192.0.2.1"] and "Secret/martlet-tls" not in resources
     ports = [resources[f"Service/martlet-ext-{name}"]["spec"]["ports"][0]["nodePort"] for name in ("bootstrap", 0, 3)]
     assert ports == [31000, 31001, 31004]

@@ -84,7 +84,7 @@ def fail_mirror(new_node: NewNode, directory: pathlib.Path, provider: Provider) 
 def fail_token_keys(new_node: NewNode, directory: pathlib.Path, provider: Provider) -> Fault:
     node = new_node(oauth(provider))
     provider.reports_healthy = False
-    return Fault(node, "reload_failed", provider.address, "status 503", lambda: setattr(provider, "reports_healthy", True))
+    return Fault(node, "token_keys_stale", provider.address, "status 503", lambda: setattr(provider, "reports_healthy", True))
 
 
 FAULTS = {"audit_log": fail_audit_log, "file_reload": fail_file_reload, "mirror": fail_mirror, "token_keys": fail_token_keys}

@@ -286,11 +286,11 @@ def test_files_that_do_not_fit_the_token_provider_are_reported_before_the_next_r
     try:
         node = new_node(oauth(provider.address) | more)
         shutil.copy(foreign.ca, authority)
-        wait_for_problem(node, "certificate_rejected", "the token signing keys cannot be refreshed")
+        wait_for_problem(node, "token_keys_stale", "the token signing keys cannot be refreshed")
         shutil.copy(certificates.ca, authority)
         wait_for_health(node)
         bearer.write_text("wrong")
-        wait_for_problem(node, "reload_failed", "returned status 401")
+        wait_for_problem(node, "token_keys_stale", "returned status 401")
         bearer.write_text("right")
         wait_for_health(node)
     finally:

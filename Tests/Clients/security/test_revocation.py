@@ -20,16 +20,33 @@ from harness.node import Node, NodeDied
 from harness.pki import Certificate
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.sleeps(seconds=30)
+pytestmark = pytest.mark.sleeps(seconds=55)
 
 ROOT = Certificate("root", ca=True)
 MID = Certificate("mid", ROOT, ca=True)
 
 
-def revocation_list(issuer: Certificate, revoked: Sequence[Certificate], days: float = 7, encoding: Encoding = Encoding.PEM) -> bytes:
-    builder = x509.CertificateRevocationListBuilder().issuer_name(issuer.subject).last_update(pki.from_now(-9)).next_update(pki.from_now(days))
+def revocation_list(
+    issuer: Certificate,
+    revoked: Sequence[Certificate],
+    days: float = 7,
+    encoding: Encoding = Encoding.PEM,
+    number: int | None = None,
+    base: int | None = None,
+    part: str = "",
+    issued: float = -9,
+) -> bytes:
+    """With `base`, it is a delta list. `part` names its distribution point."""
+    builder = x509.CertificateRevocationListBuilder().issuer_name(issuer.subject).last_update(pki.from_now(issued)).next_update(pki.from_now(days))
     for each in revoked:
         builder = builder.add_revoked_certificate(x509.RevokedCertificateBuilder(each.serial, pki.from_now(-9)).build())
+    if number is not None:
+        builder = builder.add_extension(x509.CRLNumber(number), critical=False)
+    if base is not None:
+        builder = builder.add_extension(x509.DeltaCRLIndicator(base), critical=True)
+    if part:
+        point = x509.IssuingDistributionPoint([x509.UniformResourceIdentifier(f"http://ca.test/{part}")], None, False, False, None, False, False)
+        builder = builder.add_extension(point, critical=True)
     return builder.sign(issuer.key, hashes.SHA256()).public_bytes(encoding)
 
 
@@ -177,8 +194,7 @@ def test_a_faulty_list_is_reported_and_changes_nobodys_access(node: Node, lists:
 
     good = revocation_list(MID, []) + revocation_list(ROOT, [thief])
     forged = revocation_list(Certificate("root", ca=True), [honest])
-    partial = (revocation_list(MID, []), "lacks the revocation list of CN=root")
-    for content, cause in ((good[:-100], "is damaged"), (b"", "holds no"), (forged, "was not signed by that CA"), partial, (None, "No such file")):
+    for content, cause in ((good[:-100], "is damaged"), (b"", "holds no"), (forged, "was not signed by that CA"), (None, "No such file")):
         lists.unlink() if content is None else replace(lists, content)
         assert node.says(cause) and cause in wait_for_problems(node, "reload_failed")
         assert served() == [False, True]
@@ -195,6 +211,115 @@ def test_a_faulty_list_is_reported_and_changes_nobodys_access(node: Node, lists:
     replace(lists, good)
     node.start()
     assert served() == [False, True]
+
+
+THIEF, HONEST = Certificate("thief", ROOT), Certificate("honest", ROOT)
+SETBACKS = {
+    "older number": ([dict(number=256)], [dict(number=255, issued=-1)], "(number 255, issued on"),
+    "older date": ([dict(issued=-2)], [dict(issued=-3)], "is older than the one in use"),
+    "delta without base": ([dict(number=8)], [dict(number=9, base=8)], "lacks the revocation list of CN=root"),
+    "missing delta": ([dict(number=9, base=8), dict(number=8)], [dict(number=8)], "lacks the delta revocation list of CN=root"),
+    "next delta alone": ([dict(number=9, base=8), dict(number=8)], [dict(number=11, base=10)], "lacks the complete list"),
+    "missing part": ([dict(part="a"), dict(part="b")], [dict(part="b")], "lacks the revocation list of CN=root"),
+}
+"""The lists of a current file, of which the first revokes THIEF, those of a file that replaces it, and the cause that is reported."""
+
+
+def serves(node: Node, certificate: Certificate) -> bool:
+    return pki.refusal(node.mutual_port, pki.presenting(pki.identity(node.directory, [certificate]))) is None
+
+
+def restart(node: Node, *arguments: str) -> None:
+    node.kill()
+    node.arguments = list(arguments)
+    node.start()
+
+
+@pytest.mark.parametrize("setback", SETBACKS)
+def test_an_outdated_or_incomplete_file_admits_nobody_until_the_operator_accepts_it(node: Node, lists: pathlib.Path, setback: str) -> None:
+    current, outdated, cause = SETBACKS[setback]
+    replace(lists, b"".join(revocation_list(ROOT, [THIEF] * (index == 0), **options) for index, options in enumerate(current)))
+    until("the thief is rejected", lambda: not serves(node, THIEF))
+    wait_for_problems(node)
+
+    replace(lists, b"".join(revocation_list(ROOT, [], **options) for options in outdated))
+    for _ in range(2):
+        problems = wait_for_problems(node, "revocation_list_refused")
+        assert cause in problems and '"mayStop": "any"' in problems
+        assert not serves(node, THIEF) and serves(node, HONEST)
+        restart(node)
+
+    restart(node, "--accept-revocation-lists")
+    restart(node)
+    assert serves(node, THIEF)
+    if "base" in outdated[0]:
+        assert "lacks the complete list" in wait_for_problems(node, "revocation_list_refused")
+    else:
+        wait_for_problems(node)
+
+
+def test_a_complete_list_replaces_its_deltas_and_can_end_a_hold(node: Node, lists: pathlib.Path) -> None:
+    replace(lists, revocation_list(ROOT, [], number=8) + revocation_list(ROOT, [THIEF], number=9, base=8))
+    until("the delta is in use", lambda: not serves(node, THIEF))
+    replace(lists, revocation_list(ROOT, [], number=10))
+    until("the hold ends", lambda: serves(node, THIEF))
+    wait_for_problems(node)
+
+
+def test_the_saved_lists_outlast_the_setting_and_are_not_skipped_if_damaged(node: Node, lists: pathlib.Path) -> None:
+    replace(lists, revocation_list(ROOT, [THIEF]))
+    until("the thief is rejected", lambda: not serves(node, THIEF))
+    assert node.stop() == 0
+    node.config.write_text("".join(line for line in node.config.read_text().splitlines(keepends=True) if not line.startswith("tls.crl")))
+    node.start()
+    assert "tls.crl (not set)" in wait_for_problems(node, "revocation_list_refused") and not serves(node, THIEF)
+
+    saved = node.directory / "data/revocation-lists"
+    saved.write_bytes(saved.read_bytes()[:-10])
+    with pytest.raises(NodeDied, match="start the node once with --accept-revocation-lists"):
+        restart(node)
+    restart(node, "--accept-revocation-lists")
+    assert serves(node, THIEF) and not saved.exists()
+
+
+def test_a_root_is_not_looked_up_in_its_own_list(new_node: Callable[..., Node], certificates: Certificates, lists: pathlib.Path) -> None:
+    root = Certificate("root", ca=True, serial=1)
+    first, other = Certificate("first", root, serial=1), Certificate("other", root, serial=2)
+    replace(lists, revocation_list(root, [first]))
+    node = new_node({"tls.ca": pki.bundle(lists.parent, [root]), "tls.crl": lists}, certificates=certificates)
+    assert not serves(node, first) and serves(node, other)
+
+
+def test_a_list_that_revokes_all_nodes_waits_for_their_new_certificates(new_cluster: Callable[..., Cluster], certificates: Certificates) -> None:
+    lists = certificates.directory.parent / "lists"
+    shutil.copy(certificates.directory / "crl.pem", lists)
+    cluster = new_cluster(3, {"tls.crl": lists}, certificates, start=False)
+    own = certificates.directory.parent / "own"
+    shutil.copytree(certificates.directory, own)
+    for node in cluster.nodes:
+        node.arguments = [word.replace(str(certificates.directory), str(own)) for word in node.arguments]
+    cluster.start()
+    first = cluster.nodes[0]
+    for number in (1, 2, 3):
+        certificates.make("revoke", f"node-{number}")
+
+    replace(lists, (certificates.directory / "crl.pem").read_bytes())
+    assert all(node.says("would cut this node off from the majority") for node in cluster.nodes)
+    wait_for_problems(first, "revocation_list_refused")
+    for node in cluster.nodes[1:]:
+        node.kill()
+    # As if node 3 had been down when the list arrived.
+    (cluster.nodes[2].directory / "data/revocation-lists.withheld").unlink()
+    cluster.start()
+    first.martlet("produce", "orders", "--value", "kept")
+
+    for number in (1, 2, 3):
+        certificates.make("node", f"node-{number}", "localhost", "127.0.0.1")
+        for suffix in ("key", "pem"):
+            replace(own / f"node-{number}.{suffix}", (certificates.directory / f"node-{number}.{suffix}").read_bytes())
+    health.wait_for_healthy_status(first)
+    assert all(node.says("revoked certificates: 3") for node in cluster.nodes)
+    assert first.martlet("consume", "orders").split()[0] == "kept"
 
 
 def test_a_list_takes_effect_while_the_certificates_cannot_be_reloaded(node: Node, certificates: Certificates, lists: pathlib.Path) -> None:

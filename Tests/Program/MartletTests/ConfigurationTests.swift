@@ -159,7 +159,7 @@ struct ConfigurationTests {
 
     @Test func everySettingOfMartletsOwnIsAFlag() throws {
         for key in OwnKey.allCases {
-            let isSwitch = [.ephemeral, .acceptDataLoss, .joinOnly].contains(key)
+            let isSwitch = [.ephemeral, .acceptDataLoss, .acceptRevocationLists, .joinOnly].contains(key)
             let flags = try Serve.parse(isSwitch ? [key.flagName] : [key.flagName, "x"]).flags
             #expect(flags == [Setting(key: key.rawValue, value: isSwitch ? "true" : "x", source: .flag(key.flagName))])
         }

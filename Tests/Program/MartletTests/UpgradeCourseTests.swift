@@ -101,6 +101,25 @@ struct UpgradeCourseTests {
         }
     }
 
+    @Test(arguments: [true, false]) func nodesThatAllLackTheirTokenKeysTakeTurns(isRepaired: Bool) {
+        func observe(lacking: [Int32]) -> UpgradeObservation {
+            var observation = UpgradeObservation(nodeCount: 3)
+            observation.lacks = lacking.map { .init(node: $0, text: "no keys", needsRestart: true) }
+            return observation
+        }
+        let rules = UpgradeCourse.Rules(patience: .seconds(60), settleTime: .zero)
+        var course = UpgradeCourse(nodes: [1, 2, 3], progress: UpgradeProgress(), rules: rules)
+        let unhealthy = UpgradeCourse.Step.wait("the cluster is not healthy: no keys")
+        #expect(course.next(observe(lacking: [2, 3]), command: .succeeded, at: .zero) == unhealthy, "only node 1 serves clients")
+        #expect(course.next(observe(lacking: [1, 2, 3]), command: .succeeded, at: .zero) == .restart(1))
+        var away = observe(lacking: [2, 3])
+        away.silent[1] = "refused"
+        _ = course.next(away, command: .running, at: .zero)
+        let back = observe(lacking: isRepaired ? [2, 3] : [1, 2, 3])
+        let steps = (0..<3).map { _ in course.next(back, command: .succeeded, at: .zero) }
+        #expect(steps.last == (isRepaired ? .restart(2) : .wait("node 1 is back, and the cluster is not healthy: no keys")))
+    }
+
     @Test func onlyOneNodeIsEverAwayAndAllAreRestartedInTheEnd() throws {
         let bounds = (ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "").split(separator: ".").compactMap { UInt64($0) }
         for seed in bounds.count == 2 ? bounds[0]...bounds[1] : 1...200 {

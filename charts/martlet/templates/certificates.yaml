@@ -43,6 +43,10 @@ spec:
   ipAddresses: {{ toJson . }}
   {{- end }}
   duration: {{ mul .Values.tls.days 24 }}h
+  {{- /* cert-manager hands out a renewed CA only with the next certificate, and lets that outlive its CA. So it issues one every week. */}}
+  {{- if gt (int .Values.tls.days) 21 }}
+  renewBefore: {{ mul (sub (int .Values.tls.days) 7) 24 }}h
+  {{- end }}
   privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Always }
   usages: [digital signature, server auth, client auth]
 {{- end }}

@@ -38,6 +38,7 @@ public final class TLSPeers: Sendable {
                 throw TLSProblem(
                     "it was dialled as node \(dialled), but its certificate (\(peer.subject)) does not name \(Self.name(of: dialled))")
             }
+            if let dialled, let certificate = handler.peerCertificate { context.note(certificate, of: dialled, isDialled: true) }
         } failed: { error, peer in
             self.logFailure(self.failure(error, peer), remote)
         }
@@ -46,14 +47,19 @@ public final class TLSPeers: Sendable {
 
     /// Why the peer is not accepted as `node`; nil if its certificate names that node. Call it on the channel's loop, after the handshake.
     public func objection(to node: NodeID, on channel: any Channel) -> String? {
-        guard let certificate = certificate(on: channel) else { return "it presented no certificate" }
+        guard let shown = certificate(on: channel), let certificate = CertificateDetails(shown) else {
+            return "it presented no certificate"
+        }
         // The handshake checks only the usage for one direction, which a client's certificate passes when it connects.
         guard certificate.isForServers else {
             return
                 "its certificate (\(certificate.subject)) is not a node certificate: its extended key usage lacks serverAuth [certificate_usage]"
         }
-        guard !Self.certificate(certificate, names: node) else { return nil }
-        return "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(Self.name(of: node))"
+        guard Self.certificate(certificate, names: node) else {
+            return "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(Self.name(of: node))"
+        }
+        contexts.context(for: policy).note(shown, of: node, isDialled: false)
+        return nil
     }
 
     package static func certificate(_ certificate: CertificateDetails, names node: NodeID) -> Bool {
@@ -61,7 +67,7 @@ public final class TLSPeers: Sendable {
         return certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
     }
 
-    /// How often the certificates have been replaced.
+    /// Changes when a new connection may have another outcome.
     package var generation: Int { contexts.generation }
 
     /// Tries a handshake with a node, and closes the channel. Call it on the loop of a connected channel.
@@ -70,19 +76,19 @@ public final class TLSPeers: Sendable {
     package func probe(_ node: NodeID, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
         let context = contexts.context(for: policy)
         let handler = try NIOSSLClientHandler(context: context.native, serverHostname: nil)
-        return HandshakeProbe.run(handler, verifier: context.verifier, on: channel, host: Self.name(of: node))
+        return HandshakeProbe.run(handler, verifier: context.verifier, on: channel, host: Self.name(of: node)) { certificate in
+            context.note(certificate, of: node, isDialled: true)
+        }
     }
 
-    private func certificate(on channel: any Channel) -> CertificateDetails? {
+    private func certificate(on channel: any Channel) -> NIOSSLCertificate? {
         let pipeline = channel.pipeline.syncOperations
-        let shown: NIOSSLCertificate?
         do {
-            shown = try pipeline.handler(type: NIOSSLServerHandler.self).peerCertificate
+            return try pipeline.handler(type: NIOSSLServerHandler.self).peerCertificate
         } catch {
             // This node opened the connection.
-            do { shown = try pipeline.handler(type: NIOSSLClientHandler.self).peerCertificate } catch { return nil }
+            do { return try pipeline.handler(type: NIOSSLClientHandler.self).peerCertificate } catch { return nil }
         }
-        return shown.flatMap(CertificateDetails.init)
     }
 
     private func failure(_ error: any Error, _ peer: CertificateDetails?) -> HandshakeFailure {

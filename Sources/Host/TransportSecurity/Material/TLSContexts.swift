@@ -32,19 +32,20 @@ public final class TLSContexts: Sendable {
 
     public let files: TLSFiles
     private let reloaded: ReloadedFiles<Loaded>
-    private let revocationFile: ReloadedFiles<Revocations.Loaded>?
+    private let revocations: Revocations?
     private let expiryCheck = Mutex((generation: 0, due: WallTime(milliseconds: .min)))
 
     /// Reads the files; blocks on the disk.
     /// - Parameter hosts: returns the host names and addresses that the listeners advertise at the moment.
-    package init(_ files: TLSFiles, _ roles: [TLSRole], hosts: @escaping @Sendable () -> [String] = { [] }) throws(TLSProblem) {
+    package init(
+        _ files: TLSFiles, _ roles: [TLSRole], revocations: Revocations? = nil, hosts: @escaping @Sendable () -> [String] = { [] }
+    ) throws(TLSProblem) {
         self.files = files
-        let revocations = files.revocationLists.map { _ in Revocations() }
-        revocationFile = if let path = files.revocationLists { try revocations?.follow(path, of: files) } else { nil }
+        self.revocations = revocations
         reloaded = ReloadedFiles<Loaded>(
             "TLS", paths: files.paths, keeping: "the new certificates cannot be used, so the current ones stay in use",
             reloaded: { "\(files.certificate) reloaded: \($0.material.summary); existing connections stay open" },
-            flaw: { Self.flaw(of: $0) }, load: { try Self.load(files, roles, revocations, hosts: hosts(), replacing: $0) })
+            flaw: { Self.flaw(of: $0, files) }, load: { try Self.load(files, roles, revocations, hosts: hosts(), replacing: $0) })
         _ = try reloaded.current.get()
     }
 
@@ -59,11 +60,19 @@ public final class TLSContexts: Sendable {
     /// What the node's own certificate says.
     public var ownCertificate: CertificateDetails { loaded.material.chainDetails[0] }
 
-    /// How often the contexts or the revocation lists have been replaced.
-    package var generation: Int { reloaded.generation + (revocationFile?.generation ?? 0) }
+    /// Changes when the contexts or the revocation lists are replaced, and when the certificate's path expires.
+    package var generation: Int {
+        (reloaded.generation + (revocations?.generation ?? 0)) * 2 + (TLSTrial.now > loaded.material.pathEnd.time ? 1 : 0)
+    }
 
-    /// The file of revocation lists, which must be polled too; nil if there is none.
-    package var revocationLists: (any Reloadable)? { revocationFile }
+    /// When the certificate expires, by its file. A trusted CA on its path is listed too, if that expires first.
+    package var ends: [(file: String, end: WallTime)] {
+        let material = loaded.material
+        guard material.pathEnd.isOfAuthority, let authorities = files.authorities else {
+            return [(files.certificate, material.pathEnd.time)]
+        }
+        return [(files.certificate, material.chainDetails[0].notAfter), (authorities, material.pathEnd.time)]
+    }
 
     /// A client without a certificate that trusts the CAs in use.
     package func anonymousDialler() throws -> TLSDialler { try TLSDialler(trusting: loaded.material.authorities) }
@@ -95,6 +104,8 @@ public final class TLSContexts: Sendable {
             default: false
             }
         }
+        let isForPeers = roles.contains { if case .peer = $0 { true } else { false } }
+        revocations?.note(files, authorities: material.trusted.all, ownPath: isForPeers ? material.ownPath : nil)
         return loaded
     }
 
@@ -112,12 +123,12 @@ public final class TLSContexts: Sendable {
     }
 
     /// Such files are in use if the node started with them, or if the previous certificate had expired.
-    private static func flaw(of loaded: Loaded) -> NodeProblem? {
+    private static func flaw(of loaded: Loaded, _ files: TLSFiles) -> NodeProblem? {
         let hasBegun = TLSTrial.now >= loaded.material.chainDetails[0].notBefore
         guard let fault = loaded.fatalFaults.first(where: { $0.check != .hasBegun || !hasBegun }) else { return nil }
-        return NodeProblem(
-            .certificateRejected, "TLS: new connections fail, because \(fault.text)",
-            remedy: NodeProblem.certificateRemedy)
+        // Only a restart replaces a PEM text, so the problem must not forbid one.
+        let kind: NodeProblem.Kind = files.texts[files.certificate] == nil ? .certificateRejected : .fileUnusable
+        return NodeProblem(kind, "TLS: new connections fail, because \(fault.text)", remedy: NodeProblem.certificateRemedy)
     }
 }
 

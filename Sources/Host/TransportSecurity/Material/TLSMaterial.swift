@@ -7,6 +7,12 @@ import TextCoding
 struct SecureContext: Sendable {
     let native: NIOSSLContext
     let verifier: ChainVerifier?
+
+    /// Tells the revocation lists which certificate another node has just presented.
+    func note(_ certificate: NIOSSLCertificate, of node: NodeID, isDialled: Bool) {
+        guard let revocations = verifier?.revocations, let path = verifier?.path(of: certificate) else { return }
+        revocations.note(path, of: node, isDialled: isDialled)
+    }
 }
 
 /// The parsed contents of ``TLSFiles``.
@@ -17,6 +23,8 @@ struct TLSMaterial: Sendable {
     let authorities: [NIOSSLCertificate]
     let chainDetails: [CertificateDetails]
     let authorityDetails: [CertificateDetails]
+    let trusted: TrustStore
+    let pathEnd: PathEnd
     private let files: TLSFiles
 
     /// Reads the files; blocks on the disk.
@@ -29,6 +37,18 @@ struct TLSMaterial: Sendable {
             }
         chainDetails = try Self.details(chain, files.certificate)
         authorityDetails = try Self.details(authorities, files.authorities ?? "")
+        do {
+            trusted = try TrustStore(authorities)
+            pathEnd = PathEnd(try TrustStore(chain).all, trusted: trusted)
+        } catch {
+            throw TLSProblem("a certificate in \(files.paths.joined(separator: " or ")) cannot be decoded")
+        }
+    }
+
+    /// The node's own certificate and its issuers; nil if the CAs do not accept it.
+    var ownPath: [DecodedCertificate]? {
+        let verifier = ChainVerifier(trusted)
+        return verifier.verify(chain, of: .server(host: nil)) == nil ? verifier.path(of: chain[0]) : nil
     }
 
     /// For the log.
@@ -54,7 +74,7 @@ struct TLSMaterial: Sendable {
             configuration.certificateVerification = policy.peerCertificate == .required ? .noHostnameVerification : .optionalVerification
         }
         do {
-            let verifier = policy.peerCertificate == .none ? nil : try makeVerifier(revocations)
+            let verifier = policy.peerCertificate == .none ? nil : makeVerifier(revocations)
             let native = try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites, verifier: verifier)
             return SecureContext(native: native, verifier: verifier)
         } catch NIOSSLError.failedToLoadPrivateKey {
@@ -66,8 +86,7 @@ struct TLSMaterial: Sendable {
 
     /// A node presents its own certificate to the other nodes, and to its listeners in health checks. The verifier is therefore lenient if
     /// that certificate needs it. Kafka cannot work with such files, but 0.6.0 could.
-    private func makeVerifier(_ revocations: Revocations?) throws -> ChainVerifier {
-        let trusted = try TrustStore(authorities)
+    private func makeVerifier(_ revocations: Revocations?) -> ChainVerifier {
         func accepts(isStrict: Bool) -> Bool { ChainVerifier(trusted, isStrict: isStrict).verify(chain, of: .server(host: nil)) == nil }
         return ChainVerifier(trusted, isStrict: accepts(isStrict: true) || !accepts(isStrict: false), revocations: revocations)
     }

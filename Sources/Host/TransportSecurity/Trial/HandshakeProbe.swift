@@ -25,16 +25,19 @@ final class HandshakeProbe: ChannelInboundHandler {
     private let host: String
     /// The first result counts.
     private let outcome: EventLoopPromise<ProbeOutcome>
+    private let verified: (NIOSSLCertificate) -> Void
     private var isHandshakeDone = false
 
     /// Call it on the loop of a connected channel.
-    static func run(_ handler: NIOSSLClientHandler, verifier: ChainVerifier?, on channel: any Channel, host: String) -> EventLoopFuture<
-        ProbeOutcome
-    > {
+    /// - Parameter verified: receives the server's certificate, once the server has proved that it has the key.
+    static func run(
+        _ handler: NIOSSLClientHandler, verifier: ChainVerifier?, on channel: any Channel, host: String,
+        verified: @escaping (NIOSSLCertificate) -> Void = { _ in }
+    ) -> EventLoopFuture<ProbeOutcome> {
         let outcome = channel.eventLoop.makePromise(of: ProbeOutcome.self)
         let timeout = channel.eventLoop.scheduleTask(in: patience) { outcome.succeed(.unknown) }
         do {
-            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeProbe(handler, verifier, host, outcome)])
+            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeProbe(handler, verifier, host, outcome, verified)])
         } catch {
             // The server has closed the connection already.
             outcome.succeed(.unknown)
@@ -45,7 +48,11 @@ final class HandshakeProbe: ChannelInboundHandler {
         }
     }
 
-    private init(_ handler: NIOSSLHandler, _ verifier: ChainVerifier?, _ host: String, _ outcome: EventLoopPromise<ProbeOutcome>) {
+    private init(
+        _ handler: NIOSSLHandler, _ verifier: ChainVerifier?, _ host: String, _ outcome: EventLoopPromise<ProbeOutcome>,
+        _ verified: @escaping (NIOSSLCertificate) -> Void
+    ) {
+        self.verified = verified
         self.handler = handler
         self.verifier = verifier
         self.host = host
@@ -56,6 +63,7 @@ final class HandshakeProbe: ChannelInboundHandler {
         switch event as? TLSUserEvent {
         case .handshakeCompleted?:
             isHandshakeDone = true
+            if let certificate = handler.peerCertificate { verified(certificate) }
             context.close(promise: nil)
         case .shutdownCompleted?: outcome.succeed(.accepted)
         case nil: break

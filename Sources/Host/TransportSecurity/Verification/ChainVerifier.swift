@@ -71,6 +71,12 @@ final class ChainVerifier: Sendable {
     /// The path with which a certificate was accepted recently.
     func path(of der: [UInt8]) -> [DecodedCertificate]? { paths.withLock { $0[der] } }
 
+    /// The same for NIOSSL's certificate.
+    func path(of certificate: NIOSSLCertificate) -> [DecodedCertificate]? {
+        // A certificate that cannot be encoded was not accepted either.
+        do { return path(of: try certificate.toDERBytes()) } catch { return nil }
+    }
+
     /// The ``ChainFault`` behind the error of a handshake that this verifier has just rejected. Other errors stay as they are.
     func explain(_ error: any Error, of handler: NIOSSLHandler) -> any Error {
         guard HandshakeFailure.word(error) == "CERTIFICATE_VERIFY_FAILED", let certificate = handler.peerCertificate else { return error }

@@ -304,13 +304,7 @@ extension ClusterReport {
     }
 
     /// The problems that make it unsafe to stop the node.
-    package func reasonsNotToStop(_ node: Int32) -> [String] {
-        let id = NodeID(node)
-        // The replicas of a broken node fall behind, and stopping it may be the remedy. A resumed upgrade restarts such a node too.
-        let isBroken = problems.contains { $0.mayStop == .affectedNode && $0.culprits == [id] }
-        let others = problems.filter { !(isBroken && $0.kind == .underReplicated && $0.culprits.allSatisfy { $0 == id }) }
-        return others.filter { $0.forbidsStopping(id) }.map { $0.text.plain() }
-    }
+    package func reasonsNotToStop(_ node: Int32) -> [String] { problems.forbiddingStop(of: NodeID(node)).map { $0.text.plain() } }
 }
 
 /// The expiry of a node's certificate.

@@ -89,7 +89,7 @@ package struct UpgradeCourse {
         switch phase {
         case .choosing:
             guard let node = left.first else { return .finish }
-            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
+            if let lack = observation.lack(beforeStopOf: node) { return wait("the cluster is not healthy: \(lack.text)") }
             return begin(.init(node: node, activates: observation.active.contains(node)), isResumed: false, observation)
         case .resuming(let turn):
             return begin(
@@ -99,7 +99,9 @@ package struct UpgradeCourse {
             return awaitReturn(turn, wasAway: wasAway || observation.silent[turn.node] != nil, command, observation)
         case .settling(let node):
             if now - phaseBegan < rules.settleTime { return .wait("watching node \(node) for \(Self.text(rules.settleTime))") }
-            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)", after: rules.settleTime) }
+            if let lack = observation.lack(afterRestartOf: node) {
+                return wait("the cluster is not healthy: \(lack.text)", after: rules.settleTime)
+            }
             progress = UpgradeProgress(done: progress.done + [node])
             enter(.choosing)
             return .done(node)
@@ -137,7 +139,7 @@ package struct UpgradeCourse {
         // A node that an earlier run left broken may need this restart, for example to roll back to the previous release.
         let isAloneAtFault = isResumed && Set(observation.lacks.compactMap(\.node)) == [turn.node]
         if !isAloneAtFault {
-            if let lack = observation.lacks.first { return wait("the cluster is not healthy: \(lack.text)") }
+            if let lack = observation.lack(beforeStopOf: turn.node) { return wait("the cluster is not healthy: \(lack.text)") }
             if let count = observation.leaderships[turn.node], count > 0 {
                 return wait("node \(turn.node) still leads \(count.counting("partition"))")
             }
@@ -165,7 +167,9 @@ package struct UpgradeCourse {
             return wait("node \(node) has not come back, and with the settings that it registered last \(refusal)")
         }
         if let why = observation.silent[node] { return wait("node \(node) has not come back: \(why)") }
-        if let lack = observation.lacks.first { return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)") }
+        if let lack = observation.lack(afterRestartOf: node) {
+            return wait("node \(node) is back, and the cluster is not healthy: \(lack.text)")
+        }
         enter(.settling(node))
         return turn.activates ? .activate(node) : .wait("node \(node) is back, and stays drained as it was before")
     }

@@ -18,6 +18,8 @@ struct UpgradeObservation {
         /// The node that is at fault; nil if unknown.
         var node: Int32?
         var text: String
+        /// Whether the node's restart may be the remedy, and nodes with the same lack may take turns.
+        var needsRestart = false
     }
 
     var nodeCount: Int
@@ -39,6 +41,15 @@ struct UpgradeObservation {
     var change: String?
     /// By node: what is wrong with its security settings.
     var securityProblems: [Int32: [NodeAccount.Problem]] = [:]
+
+    /// The first reason why this node must not stop.
+    func lack(beforeStopOf node: Int32) -> Lack? {
+        let isAffected = lacks.contains { $0.needsRestart && $0.node == node }
+        return lacks.first { !($0.needsRestart && isAffected) }
+    }
+
+    /// The first reason why the turn of this node has not succeeded.
+    func lack(afterRestartOf node: Int32) -> Lack? { lacks.first { !$0.needsRestart || $0.node == node } }
 
     /// Why the node serves no client with the settings that it registered last, and the remedy; nil if it may serve.
     func refusal(of node: Int32) -> String? {
@@ -83,7 +94,7 @@ extension UpgradeObservation {
     private mutating func note(_ blocker: HealthProblem) {
         let text = "\(blocker.text.plain()) [\(blocker.kind)]"
         if blocker.culprits.isEmpty { lack(nil, text) }
-        for culprit in blocker.culprits { lack(culprit.rawValue, text) }
+        for culprit in blocker.culprits { lack(culprit.rawValue, text, needsRestart: blocker.kind.needsRestart) }
     }
 
     private mutating func noteChange(_ response: Answer, of node: Int32, among nodes: [Int32], _ clusterID: String?) {
@@ -114,7 +125,8 @@ extension UpgradeObservation {
         leaderships.merge(led, uniquingKeysWith: max)
     }
 
-    private mutating func lack(_ node: Int32?, _ text: String) {
-        if !lacks.contains(where: { $0.node == node }) { lacks.append(Lack(node: node, text: text)) }
+    private mutating func lack(_ node: Int32?, _ text: String, needsRestart: Bool = false) {
+        guard !lacks.contains(where: { $0.node == node && $0.needsRestart == needsRestart }) else { return }
+        lacks.append(Lack(node: node, text: text, needsRestart: needsRestart))
     }
 }

@@ -49,6 +49,7 @@ extension OwnKey {
         featureLevelMax,
         ephemeral,
         acceptDataLoss,
+        acceptRevocationLists,
         joinOnly,
         expectedNodes,
         readyFile,

@@ -34,6 +34,8 @@ package struct ServeOptions {
     package var peerTLS: TLSOptions?
     /// Whether the nodes use TLS between them only because a Kafka configuration has stores, which may be meant for clients.
     package var isPeerTLSInferred = false
+    /// Whether `tls.crl` replaces the saved revocation lists at this start.
+    package var acceptsRevocationLists = false
     /// Nil without tiered storage.
     package var archive: ArchiveOptions?
     package var queue: QueueOptions?
@@ -151,13 +153,9 @@ package struct ServeOptions {
             node.features = known.lowerBound...level
             warnings.append(
                 "\(key.rawValue): this node supports no feature level above \(level), although its release supports \(known.upperBound)")
-        case .ephemeral, .acceptDataLoss:
+        case .ephemeral, .acceptDataLoss, .acceptRevocationLists, .joinOnly:
             guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.allowed) }
-            if key == .ephemeral { isEphemeral = isOn } else { node.acceptsDataLoss = isOn }
-            if key == .acceptDataLoss, isOn { warnings.append("\(key.rawValue): remove this setting after this start") }
-        case .joinOnly:
-            guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.allowed) }
-            joinOnlySetting = isOn
+            setSwitch(key, to: isOn)
         case .expectedNodes:
             guard let count = Int(value), count >= 1 else { throw ConfigurationError(setting, allowed: key.allowed) }
             expectedNodes = count
@@ -181,6 +179,16 @@ package struct ServeOptions {
             guard !value.isEmpty, value != "-" else { throw ConfigurationError(setting, allowed: key.allowed) }
             auditFile = value
         default: break  // The part that the setting belongs to, such as ArchiveOptions, reads it together with its others.
+        }
+    }
+
+    private mutating func setSwitch(_ key: OwnKey, to isOn: Bool) {
+        switch key {
+        case .ephemeral: isEphemeral = isOn
+        case .joinOnly: joinOnlySetting = isOn
+        default:
+            if key == .acceptDataLoss { node.acceptsDataLoss = isOn } else { acceptsRevocationLists = isOn }
+            if isOn { warnings.append("\(key.rawValue): remove this setting after this start") }
         }
     }
 

@@ -9,7 +9,10 @@ import TransportSecurity
 struct NodeFiles {
     private var all: [any Reloadable]
 
-    init(_ tls: NodeTLS) { all = tls.all + tls.all.compactMap(\.revocationLists) }
+    init(_ tls: NodeTLS) {
+        all = tls.all
+        if let revocations = tls.revocations { all.append(revocations) }
+    }
 
     mutating func add<Value>(_ files: ReloadedFiles<Value>) -> ReloadedFiles<Value> {
         all.append(files)

@@ -16,11 +16,12 @@ struct NodeTLS: Sendable {
     }
 
     let all: [TLSContexts]
+    let revocations: Revocations?
     private let registration: Registration
     private let problems: [NodeProblem]
 
     /// Reads the certificates.
-    init(_ options: ServeOptions) throws(TLSProblem) {
+    init(_ options: ServeOptions, environment: any NodeEnvironment) throws(TLSProblem) {
         var uses: [(files: TLSFiles, role: TLSRole, listener: String?)] = []
         for listener in options.listeners {
             if case .tls(let tls) = listener.security { uses.append((tls.files, .listener(tls.policy), listener.name)) }
@@ -28,6 +29,13 @@ struct NodeTLS: Sendable {
         if let tls = options.admin.tls { uses.append((tls.files, .listener(tls.policy), nil)) }
         if let tls = options.peerTLS { uses.append((tls.files, .peer(tls.policy, options.node.id), nil)) }
         let registration = Registration()
+        let id = options.node.id
+        let listed = options.peers.others(than: id).map(\.node) + [id]
+        let revocations = try Revocations(
+            of: uses.map(\.files), forgets: options.acceptsRevocationLists, node: id, environment: environment
+        ) {
+            registration.source.withLock { $0 }?.metadata.current.shards?.replicas ?? listed
+        }
         var all: [TLSContexts] = []
         for use in uses where !all.contains(where: { $0.files == use.files }) {
             let shared = uses.filter { $0.files == use.files }
@@ -36,8 +44,10 @@ struct NodeTLS: Sendable {
                 let record = registration.source.withLock { $0 }.flatMap { $0.metadata.current.nodes[$0.id] }
                 return listeners.compactMap { record?.endpoint(listener: $0)?.host }
             }
-            all.append(try TLSContexts(use.files, shared.map(\.role), hosts: hosts))
+            all.append(try TLSContexts(use.files, shared.map(\.role), revocations: revocations, hosts: hosts))
         }
+        revocations?.start()
+        self.revocations = revocations
         self.all = all
         self.registration = registration
         problems = options.listeners.compactMap(\.clientAuthProblem)
@@ -72,7 +82,7 @@ struct NodeTLS: Sendable {
         let metadata = node.gateway.metadata
         registration.source.withLock { $0 = (id, metadata) }
         node.gateway.health.certificates.setExpirySource { [all] in
-            Dictionary(all.map { ($0.files.certificate, $0.ownCertificate.notAfter) }, uniquingKeysWith: min)
+            Dictionary(all.flatMap(\.ends).map { ($0.file, $0.end) }, uniquingKeysWith: min)
         }
     }
 }

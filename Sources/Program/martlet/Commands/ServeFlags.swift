@@ -51,6 +51,7 @@ struct ServeFlags: ParsableArguments {
     @Option(help: .about(.featureLevelMax)) var featureLevelMax: String?
     @Flag(help: .about(.ephemeral)) var ephemeral = false
     @Flag(help: .about(.acceptDataLoss)) var acceptDataLoss = false
+    @Flag(help: .about(.acceptRevocationLists)) var acceptRevocationLists = false
     @Flag(help: .about(.joinOnly)) var joinOnly = false
     @Option(help: .about(.expectedNodes)) var expectedNodes: String?
     @Option(help: .about(.readyFile), completion: .file()) var readyFile: String?
@@ -106,6 +107,7 @@ struct ServeFlags: ParsableArguments {
         (.featureLevelMax, featureLevelMax),
         (.ephemeral, ephemeral ? "true" : nil),
         (.acceptDataLoss, acceptDataLoss ? "true" : nil),
+        (.acceptRevocationLists, acceptRevocationLists ? "true" : nil),
         (.joinOnly, joinOnly ? "true" : nil),
         (.expectedNodes, expectedNodes),
         (.readyFile, readyFile),

@@ -5,11 +5,19 @@ import Environment
 final class RevocationList: Sendable {
     /// An `X509_CRL`. Nothing changes it after `init`.
     nonisolated(unsafe) private let handle: OpaquePointer
+    let der: [UInt8]
     let issuer: String
+    let thisUpdate: WallTime
     /// When the CA promises the next list; nil if it does not say.
     let nextUpdate: WallTime?
     /// Identifies the CA's key; empty if the list does not say.
-    private let keyIdentifier: [UInt8]
+    let keyIdentifier: [UInt8]
+    /// The CRL number, big-endian; nil if the list has none.
+    let number: [UInt8]?
+    /// For a delta list, the number of the complete list that it adds to.
+    let baseNumber: [UInt8]?
+    /// The encoded issuing distribution point, by which a CA divides its certificates among several lists; empty if it does not.
+    let distributionPoint: [UInt8]
 
     var count: Int { Int(max(0, OPENSSL_sk_num(X509_CRL_get_REVOKED(handle)))) }
 
@@ -56,39 +64,71 @@ final class RevocationList: Sendable {
             let decoded = d2i_X509_CRL(nil, &next, bytes.count)
             return (decoded, (next ?? start) - start)
         }
-        der = der.dropFirst(length)
-        return decoded.flatMap { RevocationList(owning: $0) }
+        defer { der = der.dropFirst(length) }
+        return decoded.flatMap { RevocationList(owning: $0, der: Array(der.prefix(length))) }
     }
 
-    private init?(owning decoded: OpaquePointer) {
-        let names: (issuer: String, nextUpdate: WallTime?)
+    private init?(owning decoded: OpaquePointer, der: [UInt8]) {
+        let names: (issuer: String, thisUpdate: WallTime, nextUpdate: WallTime?)
         do throws(MalformedCertificate) {
-            let time = X509_CRL_get0_nextUpdate(decoded)
-            names = (try DistinguishedName.text(X509_CRL_get_issuer(decoded)), time == nil ? nil : try ASN1Values.time(time))
+            let next = X509_CRL_get0_nextUpdate(decoded)
+            names = (
+                try DistinguishedName.text(X509_CRL_get_issuer(decoded)), try ASN1Values.time(X509_CRL_get0_lastUpdate(decoded)),
+                next == nil ? nil : try ASN1Values.time(next)
+            )
         } catch {
             X509_CRL_free(decoded)
             return nil
         }
         handle = decoded
+        self.der = der
         issuer = names.issuer
+        thisUpdate = names.thisUpdate
         nextUpdate = names.nextUpdate
         let key = X509_CRL_get_ext_d2i(decoded, NID_authority_key_identifier, nil, nil)?.assumingMemoryBound(to: AUTHORITY_KEYID.self)
         keyIdentifier = ASN1Values.bytes(key?.pointee.keyid)
         AUTHORITY_KEYID_free(key)
+        number = Self.integer(NID_crl_number, of: decoded)
+        baseNumber = Self.integer(NID_delta_crl, of: decoded)
+        let point = X509_CRL_get_ext(decoded, X509_CRL_get_ext_by_NID(decoded, NID_issuing_distribution_point, -1))
+        distributionPoint = point == nil ? [] : ASN1Values.bytes(X509_EXTENSION_get_data(point))
         // Libcrypto sorts the entries at the first look-up. That must not happen on several threads.
         OPENSSL_sk_sort(X509_CRL_get_REVOKED(decoded))
     }
 
     deinit { X509_CRL_free(handle) }
 
+    /// The value of an extension; nil if the list lacks it.
+    private static func integer(_ identifier: Int32, of list: OpaquePointer) -> [UInt8]? {
+        guard let value = X509_CRL_get_ext_d2i(list, identifier, nil, nil)?.assumingMemoryBound(to: ASN1_STRING.self) else { return nil }
+        defer { ASN1_INTEGER_free(value) }
+        return ASN1Values.bytes(value)
+    }
+
+    /// Nil if no certificate of the path is revoked.
+    static func fault(of path: [DecodedCertificate], in lists: [RevocationList]) -> ChainFault? {
+        let revoked = path.indices.first { index in
+            let certificate = path[index]
+            let issuer = index + 1 < path.count ? path[index + 1] : nil
+            // A root's own serial number is not among those that it issues (RFC 5280, section 6.1). Only `tls.ca` can withdraw it.
+            guard issuer != nil || certificate.details?.issuer != certificate.subject else { return false }
+            return lists.contains { $0.revokes(certificate, issuedBy: issuer) }
+        }
+        // [certificate_revoked] A certificate is in the revocation lists of `tls.crl`. Remedy: Issue a new certificate, with a new key.
+        return revoked.map { ChainFault(.revoked, at: $0, of: path, "is revoked [certificate_revoked]") }
+    }
+
+    /// Whether the list claims to be from this CA.
+    func isNamed(after authority: DecodedCertificate) -> Bool {
+        X509_NAME_cmp(X509_get_subject_name(authority.handle), X509_CRL_get_issuer(handle)) == 0
+            && hasKey(X509_get0_subject_key_id(authority.handle)) != false
+    }
+
     /// Whether the list claims to be from one of these CAs, but none of them has signed it. The lists of other CAs, such as intermediate
     /// ones that only the peers present, are trusted like the node's other files.
     func isForged(among authorities: [DecodedCertificate]) -> Bool {
         defer { ERR_clear_error() }
-        let named = authorities.filter { authority in
-            X509_NAME_cmp(X509_get_subject_name(authority.handle), X509_CRL_get_issuer(handle)) == 0
-                && hasKey(X509_get0_subject_key_id(authority.handle)) != false
-        }
+        let named = authorities.filter(isNamed(after:))
         return !named.isEmpty && !named.contains(where: isSigned)
     }
 
@@ -98,7 +138,7 @@ final class RevocationList: Sendable {
     /// A CA may sign its list with another key than the certificate, as after a change of keys (RFC 5280, section 6.3.3). But two CAs with
     /// one name may also count their serial numbers separately, so a short one is revoked only by the list of the same key.
     /// - Parameter authority: the certificate's issuer, if it is known.
-    func revokes(_ certificate: DecodedCertificate, issuedBy authority: DecodedCertificate?) -> Bool {
+    private func revokes(_ certificate: DecodedCertificate, issuedBy authority: DecodedCertificate?) -> Bool {
         guard X509_CRL_get0_by_cert(handle, nil, certificate.handle) == 1 else { return false }
         if ASN1Values.bytes(X509_get0_serialNumber(certificate.handle)).count >= Self.uniqueSerialBytesMin { return true }
         defer { ERR_clear_error() }

@@ -1,0 +1,53 @@
+import Environment
+
+/// A ``RevocationLedger`` in the data directory, as two files of lists in DER. Earlier releases ignore them.
+struct SavedRevocations: Sendable {
+    private static let listsPath = "revocation-lists"
+    private static let withheldPath = "revocation-lists.withheld"
+    private static let bytesMax = 256 << 20
+    private static let subject = JobSubject.named("the saved revocation lists")
+
+    private let environment: any NodeEnvironment
+    private let watch: JobWatch
+
+    init(_ environment: any NodeEnvironment) {
+        self.environment = environment
+        watch = environment.watchStateFile()
+    }
+
+    /// Blocks.
+    /// - Throws: if a file is damaged, because the node could otherwise admit revoked certificates.
+    func load() throws(TLSProblem) -> RevocationLedger {
+        RevocationLedger(lists: try read(Self.listsPath), withheld: try read(Self.withheldPath))
+    }
+
+    /// Blocks.
+    /// - Returns: false if it must be repeated.
+    func save(_ ledger: RevocationLedger) -> Bool {
+        do throws(DiskError) {
+            for (path, lists) in [(Self.listsPath, ledger.lists), (Self.withheldPath, ledger.withheld)] {
+                if lists.isEmpty {
+                    try environment.disk.removeIfThere(path)
+                } else {
+                    try environment.disk.replace(path, with: lists.flatMap(\.der))
+                }
+            }
+            watch.noteSuccess(of: Self.subject)
+            return true
+        } catch {
+            watch.noteOutcome(of: Self.subject, diskError: error)
+            return false
+        }
+    }
+
+    private func read(_ path: String) throws(TLSProblem) -> [RevocationList] {
+        do {
+            guard try environment.disk.exists(path) else { return [] }
+            return try RevocationList.all(in: try environment.disk.contents(path, max: Self.bytesMax) ?? [], path: path)
+        } catch {
+            throw TLSProblem(
+                "the data directory's copy of the revocation lists cannot be read: \(error). Check that tls.crl is complete and "
+                    + "current, and start the node once with --accept-revocation-lists")
+        }
+    }
+}
