@@ -11,6 +11,8 @@ package struct NodeConfiguration: Sendable {
     package var rack: String?
     /// The advertised address of each listener.
     package var endpoints: [Endpoint] = []
+    /// The configured addresses of other nodes.
+    package var peers: [NodeID: Endpoint] = [:]
     /// Broker settings under Kafka's names, validated.
     package var settings: [String: String] = [:]
     /// The authentication rules of each listener that requires authentication.

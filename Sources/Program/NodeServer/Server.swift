@@ -121,6 +121,9 @@ package struct Server {
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, tls: tls, cores: cores, environment: environment, audit: audit)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
+        for peer in options.peers.others(than: configuration.id) {
+            configuration.peers[peer.node] = Endpoint(listener: Endpoint.peers, host: peer.address.host, port: peer.address.port)
+        }
         if configuration.settings[BrokerConfigs.logDirs.name] == nil {
             configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
         }

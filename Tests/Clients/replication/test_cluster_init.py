@@ -134,6 +134,7 @@ def test_a_request_for_a_stopped_node_is_void(new_cluster: NewCluster) -> None:
     for directory in (node.directory / "data", node.directory / "misspelt"):
         failed = martlet("cluster", "init", "--data-dir", directory, "--timeout", 0.5)
         assert failed.returncode == 1 and f"no node is running on the data directory {directory}" in failed.stderr, failed
+    assert "is not a directory" in martlet("cluster", "init", "--data-dir", node.log).stderr
     # As after a command that was killed.
     (node.directory / "data/init-request").touch()
     node.log.write_text("")

@@ -58,27 +58,3 @@ final class PeerHeartbeats: CoreService {
 
     private var isOnlyKnownNode: Bool { !hasOtherFirstVoters && !context.gateway.cluster.hasNode(otherThan: context.nodeID) }
 }
-
-/// Passes the registered addresses of the other nodes, and the cluster's feature level, to the peer network. Runs on the home core.
-final class PeerAddressUpdater: CoreService {
-    private let node: Node
-
-    init(_ node: Node) {
-        self.node = node
-        // A configured address may be newer than the checkpoint's.
-        if let image = node.metadataCheckpoint?.image { passAddresses(of: image, to: node.peers.learnIfUnknown) }
-    }
-
-    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
-        guard delta.nodesChanged else { return }
-        node.peers.agreed(featureLevel: image.featureLevel)
-        passAddresses(of: image, to: node.peers.learn)
-    }
-
-    private func passAddresses(of image: MetadataImage, to learn: (NodeID, _ host: String, _ port: Int) -> Void) {
-        for other in image.nodesInOrder where other.id != node.configuration.id {
-            guard let endpoint = other.endpoint(listener: Endpoint.peers) else { continue }
-            learn(other.id, endpoint.host, Int(endpoint.port))
-        }
-    }
-}

@@ -57,7 +57,8 @@ extension Diagnosis {
         case .refused:
             return (
                 .refused, "\(address) refuses connections",
-                "the machine is up, but nothing listens on that port: start the node, or correct the port; with containers, publish it"
+                "the machine is up, but nothing listens on that port: start the node, or correct the port; with containers, publish it. "
+                    + "The nodes of a new cluster open it after `martlet cluster init`"
             )
         case .silent:
             return (

@@ -22,7 +22,11 @@ package struct DirectoryInitTarget: InitTarget {
     package init(directory: String) { self.directory = directory }
 
     package func request() async throws -> InitStatus {
-        let absent = InitStatus(.waiting, "no node is running on the data directory \(directory)")
+        var isDirectory: ObjCBool = true
+        let exists = FileManager.default.fileExists(atPath: directory, isDirectory: &isDirectory)
+        guard !exists || isDirectory.boolValue else { throw CommandRefusal("\(directory) is not a directory") }
+        let hint = exists ? "" : ", which does not exist: check --data-dir"
+        let absent = InitStatus(.waiting, "no node is running on the data directory \(directory)\(hint)")
         guard let own = try read(DirectoryIdentity.path).flatMap(DirectoryIdentity.parse) else { return absent }
         if let cluster = try read(ClusterIdentity.path).flatMap(ClusterIdentity.init(text:)) {
             return InitStatus(of: own.voter, in: cluster)

@@ -76,7 +76,7 @@ struct InitCluster: AsyncParsableCommand {
         case .bootstrapped:
             Console.line(hadCluster ? "\(status.message) exists already; nothing was changed" : "bootstrapped \(status.message)")
         case .refused: throw CommandRefusal(status.message)
-        case .waiting: throw CommandRefusal("timed out: \(status.message). Run the command again when all nodes are running")
+        case .waiting: throw CommandRefusal("timed out: \(status.message). The command is safe to repeat")
         }
     }
 

@@ -1,0 +1,68 @@
+import ClusterMetadata
+import Environment
+import Replication
+
+/// Passes the registered addresses of the other nodes, and the cluster's feature level, to the peer network. Runs on the home core.
+final class PeerAddressUpdater: CoreService {
+    /// The file exists only on a node that has been started at new addresses. Earlier releases ignore it.
+    private static let path = "former-addresses"
+    private static let bytesMax = 1 << 20
+
+    private let node: Node
+    private var former: FormerAddresses
+
+    init(_ node: Node) {
+        self.node = node
+        let own = node.configuration.endpoints.first { $0.listener == Endpoint.peers }
+        former = FormerAddresses(
+            node: node.configuration.id, own: own, configured: node.configuration.peers, text: own == nil ? "" : Self.read(node.environment)
+        )
+        // A configured address may be newer than the checkpoint's.
+        if let image = node.metadataCheckpoint?.image { passAddresses(of: image, to: node.peers.learnIfUnknown) }
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        guard delta.nodesChanged else { return }
+        node.peers.agreed(featureLevel: image.featureLevel)
+        passAddresses(of: image, to: node.peers.learn)
+    }
+
+    private func passAddresses(of image: MetadataImage, to learn: (NodeID, _ host: String, _ port: Int) -> Void) {
+        let before = former
+        let usable = former.review(image.nodes.compactMapValues { $0.endpoint(listener: Endpoint.peers) })
+        if former != before { save(isFirst: before.text.isEmpty) }
+        for (other, endpoint) in usable.sorted(by: { $0.key < $1.key }) { learn(other, endpoint.host, Int(endpoint.port)) }
+    }
+
+    private static func read(_ environment: any NodeEnvironment) -> String {
+        do throws(DiskError) {
+            guard try environment.disk.exists(path) else { return "" }
+            return String(decoding: try environment.disk.contents(path, max: bytesMax) ?? [], as: UTF8.self)
+        } catch {
+            environment.log(.warning, "cannot read the file `\(path)`, so this node dials all registered addresses: \(error)")
+            return ""
+        }
+    }
+
+    /// Blocks the core, because the file must be on disk before the node registers its new address. That happens only after a move.
+    private func save(isFirst: Bool) {
+        let environment = node.environment
+        let text = former.text
+        if isFirst {
+            environment.log(
+                .warning,
+                "this node has a new peer address, and no node in its peers is at its registered one. It may be a copy, so it does not "
+                    + "dial the registered addresses. If only this node has moved, add a running node to its peers")
+        }
+        do throws(DiskError) {
+            if text.isEmpty {
+                try environment.disk.removeIfThere(Self.path)
+            } else {
+                try environment.disk.replace(Self.path, with: Array(text.utf8))
+            }
+        } catch {
+            guard error.kind != .syncFailed else { return environment.crash(error.description) }
+            environment.log(.warning, "cannot write the file `\(Self.path)`, so a restart dials all registered addresses: \(error)")
+        }
+    }
+}
