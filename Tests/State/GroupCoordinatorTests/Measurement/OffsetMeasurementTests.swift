@@ -160,7 +160,13 @@ import Testing
     @Test func aLookAtAllGroups() throws {
         let logic = Self.coordinator()
         var image = Self.image()
-        for name in image.groups.names { image.groups[name]?.forgetMembership() }
+        let topic = try #require(logic.state.catalog.topic(named: "orders.payments.accepted-v2"))
+        let origin = OffsetOrigin(topicID: topic.id, metadataVersion: logic.state.catalog.version)
+        for name in image.groups.names {
+            image.groups[name]?.forgetMembership()
+            // The scan would log the origin of offsets that have none.
+            image.replay(GroupRecord(group: name, .offsetOrigin(origin, topic: topic.name)))
+        }
         logic.lead(image, at: Instant(nanoseconds: 0), in: TestCluster())
         Self.measure("look for what expires among \(Self.groups) groups", rounds: 1) { _ in
             var decision = GroupDecision(
