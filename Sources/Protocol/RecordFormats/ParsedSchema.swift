@@ -105,6 +105,12 @@ package final class ParsedSchema: Sendable {
         try FormatError.reporting { try AvroWriter.checkDefaults(in: schema, budget) }
     }
 
+    /// Why validation would misjudge records of this valid JSON Schema; nil if it would not. Parsing accepts such a schema, because other
+    /// registries and earlier releases have stored some.
+    package var unsupportedPart: FormatError? {
+        if case .json(_, let schema) = model { schema.unsupportedPart.map { FormatError($0) } } else { nil }
+    }
+
     /// Canonical text in which order and spelling no longer matter where they have no meaning.
     package func normalizedText() throws(FormatError) -> String {
         let budget = StepBudget(limits.stepsMax, for: "normalizing the schema")

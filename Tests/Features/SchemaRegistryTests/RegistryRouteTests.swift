@@ -177,6 +177,25 @@ import Testing
         #expect(try registry.register("s", schema).id == 1)
     }
 
+    @Test(arguments: [
+        #"{"pattern":"(?<=a+)b"}"#, #"{"patternProperties":{"\\p{IsAlphabetic}":{}}}"#,
+        #"{"pattern":"\#(String(repeating: "a", count: 8193))"}"#,
+    ])
+    func aJSONSchemaThatCannotBeEvaluatedIsRejectedOnlyIfItIsNew(schema: String) throws {
+        let json = #""schemaType":"JSON","#
+        let rejection = try registry.register("s", schema, json)
+        #expect(rejection.code == 42201 && rejection.text.contains("is not supported") && rejection.text.contains("validateNewSchemas"))
+
+        try registry.call("PUT /mode/s", #"{"mode":"IMPORT"}"#)
+        #expect(try registry.register("s", schema, json + #""id":7,"version":1,"#).id == 7)
+        try registry.call("DELETE /mode/s")
+        try registry.compact()
+        #expect(try registry.register("s", schema, json).id == 7 && registry.call("GET /schemas/ids/7").code == 200)
+
+        try registry.call("PUT /config/allowed", #"{"validateNewSchemas":false}"#)
+        #expect(try registry.register("allowed", schema, json).code == 200)
+    }
+
     @Test(arguments: ["/subjects/s", "/subjects/s/versions/1"]) func onlyAPermanentDeletionRemovesSettings(path: String) throws {
         try registry.register("s", first)
         try registry.call("PUT /config/s", #"{"compatibility":"FULL"}"#)

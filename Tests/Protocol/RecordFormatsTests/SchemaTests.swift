@@ -103,6 +103,29 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         (.json, "{'$ref':'other.json'}", "nor in its references"), (.json, "{'pattern':'('}", "regular expression"),
     ]
 
+    @Test(arguments: ["2023", "2024", "2026"]) func anEditionSurvivesItsDescriptor(edition: String) throws {
+        let limits = edition == "2026" ? "option features.enforce_proto_limits=LEGACY_NO_EXPLICIT_LIMITS;" : ""
+        let schema = try parsed(.protobuf, "edition='\(edition)'; message M { \(limits) int64 id=1; }")
+        let text = try ParsedSchema(type: .protobuf, text: schema.text(format: "serialized")).canonicalText
+        #expect(text.contains("edition = \"\(edition)\"") && text.contains("LEGACY_NO_EXPLICIT_LIMITS") == !limits.isEmpty)
+    }
+
+    @Test(arguments: ["inf", "-inf", "infinity", "-infinity", "nan", "-nan"]) func anOptionMayBeASpecialNumber(number: String) throws {
+        let declaration = "import 'google/protobuf/descriptor.proto'; extend google.protobuf.MessageOptions { float limit=50001; }"
+        let schema = try parsed(.protobuf, message("option (limit)=\(number);") + declaration)
+        #expect(try ParsedSchema(type: .protobuf, text: schema.text(format: "serialized")).canonicalText.contains("limit"))
+    }
+
+    @Test(arguments: [("$dynamicRef", "'$dynamicAnchor':'n'", "#n"), ("$recursiveRef", "'$recursiveAnchor':true", "#")])
+    func aDynamicReferenceIsSupportedUnlessItsTargetIsOverridden(keyword: String, anchor: String, target: String) throws {
+        let draft = "'$schema':'https://json-schema.org/draft/2020-12/schema'"
+        let tree = "{\(draft),\(anchor),'items':{'\(keyword)':'\(target)'}}"
+        #expect(try parsed(.json, tree, ["other.json": tree]).unsupportedPart == nil)
+        #expect(try parsed(.json, "{\(draft),'$ref':'tree.json'}", ["tree.json": tree]).unsupportedPart == nil)
+        let extended = try parsed(.json, "{\(draft),\(anchor),'$ref':'tree.json'}", ["tree.json": tree])
+        #expect(extended.unsupportedPart?.description.contains(keyword) == true)
+    }
+
     @Test(arguments: invalid) func aFlawRejectsANewSchemaButNotAnImportedOne(type: SchemaType, text: String, reason: String) throws {
         let error = try #require(failure { try parsed(type, text) })
         #expect(error.description.contains(reason) && !error.isOverLimit)

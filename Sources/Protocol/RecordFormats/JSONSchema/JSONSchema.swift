@@ -121,6 +121,8 @@ struct JSONSchema: Sendable {
     static let depthMax = 200
 
     var nodes = [Node()]
+    /// The first part that is valid, but that `JSONValidator` cannot evaluate as the clients do.
+    var unsupportedPart: String?
 
     static func check(depth: Int) throws {
         guard depth <= depthMax else { throw FormatError.overLimit("its subschemas and references nest more than \(depthMax) levels deep") }

@@ -25,6 +25,8 @@ struct JSONSchemaDocuments {
     private(set) var places: [Place] = []
     /// By URL. Anchors are listed as `PLACE#NAME`, with the place of their base.
     private var named: [String: Int] = [:]
+    /// For the name of each `$dynamicAnchor`, the places of the bases that declare it. `$recursiveAnchor` has the empty name.
+    private var dynamicAnchors: [String: Set<Int>] = [:]
     private let budget: StepBudget
 
     init(_ root: JSONValue, _ imports: [SchemaImport], _ budget: StepBudget) throws {
@@ -74,6 +76,24 @@ struct JSONSchemaDocuments {
             anchors.append(fragment)
         }
         for anchor in anchors { named["\(places[index].base.place)#\(anchor)"] = index }
+        for isRecursive in [false, true] {
+            if let name = dynamicAnchor(at: index, isRecursive: isRecursive) {
+                dynamicAnchors[name, default: []].insert(places[index].base.place)
+            }
+        }
+    }
+
+    private func dynamicAnchor(at place: Int, isRecursive: Bool) -> String? {
+        let value = places[place].value
+        return isRecursive ? (value["$recursiveAnchor"]?.boolean == true ? "" : nil) : value["$dynamicAnchor"]?.string
+    }
+
+    /// Whether a dynamic reference can mean another place than its static target. The outermost base with the anchor wins, so an anchor
+    /// of the schema itself is never overridden.
+    func isOverridden(_ target: Int, by reference: String, isRecursive: Bool) throws -> Bool {
+        try budget.charge((places[target].value.members?.count ?? 0) / 8)
+        guard places[target].base.place != 0, let name = dynamicAnchor(at: target, isRecursive: isRecursive) else { return false }
+        return try Self.split(reference).fragment == name && dynamicAnchors[name, default: []].count > 1
     }
 
     private static func split(_ reference: String) throws -> (path: String, fragment: String) {

@@ -57,6 +57,10 @@ final class JSONSchemaParser {
         if isStrict { throw FormatError("\(documents.pointer(to: place)): \(problem())") }
     }
 
+    private func noteUnsupported(_ problem: @autoclosure () -> String) {
+        if schema.unsupportedPart == nil { schema.unsupportedPart = "\(documents.pointer(to: current)): \(problem())" }
+    }
+
     private func place(of keyword: String) -> Int? {
         documents.places[current].children[keyword].flatMap { draft >= Self.firstDrafts[keyword] ?? 0 ? $0 : nil }
     }
@@ -92,6 +96,10 @@ final class JSONSchemaParser {
         let pattern = try patterns[text] ?? SchemaPattern(text, budget)
         patterns[text] = pattern
         if pattern.isMalformed { try reject(current, "\(text.excerpt()) is not a valid regular expression") }
+        if !pattern.isSupported {
+            noteUnsupported(
+                "the pattern \(text.excerpt()) is not supported. Use the syntax of PCRE2, and at most \(SchemaPattern.bytesMax) bytes")
+        }
         return pattern
     }
 
@@ -123,6 +131,9 @@ final class JSONSchemaParser {
             guard let reference = try read(keyword, "a string", \.string) else { continue }
             if let target = try documents.target(of: reference, from: current) {
                 result.allOf.append(try node(at: target))
+                if keyword != "$ref", try documents.isOverridden(target, by: reference, isRecursive: keyword == "$recursiveRef") {
+                    noteUnsupported("\(keyword) is not supported if another schema overrides its target. Use $ref")
+                }
                 continue
             }
             result.assertions.outsideReference = reference

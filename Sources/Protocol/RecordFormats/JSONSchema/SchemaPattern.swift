@@ -2,7 +2,7 @@ import RegularExpressions
 
 /// A regular expression of a JSON Schema. PCRE2 backtracks, so it reports every step, and stops when the budget is used up.
 final class SchemaPattern: Equatable, Sendable {
-    private static let bytesMax = 8192
+    static let bytesMax = 8192
     private static let memoryKilobytesMax: UInt32 = 16384
     /// Units of a `SearchMeter` in one step of a budget.
     private static let unitsPerStep = 32
@@ -12,7 +12,7 @@ final class SchemaPattern: Equatable, Sendable {
     ]
 
     let text: String
-    /// No dialect accepts the pattern. Any other pattern may be valid for the clients, and fails only where it must be run.
+    /// No dialect accepts the pattern. Any other pattern may be valid for the clients, even if it is not supported.
     let isMalformed: Bool
     private let compiled: CompiledPattern?
     /// How much text a single step can scan.
@@ -39,6 +39,9 @@ final class SchemaPattern: Equatable, Sendable {
         reach = compiled?.hasBackReferences == true ? .max : counts.max() ?? 0
         try budget.charge(text.utf8.count + (compiled?.compiledBytes ?? 0) / 8)
     }
+
+    /// If not, ``matches(_:_:)`` fails for every text.
+    var isSupported: Bool { compiled != nil }
 
     static func == (one: SchemaPattern, other: SchemaPattern) -> Bool { one.text == other.text }
 

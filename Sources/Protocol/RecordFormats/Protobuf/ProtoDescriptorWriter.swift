@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 /// Converts a .proto file to its descriptor, as protoc does. The entries of maps follow the declared messages.
 struct ProtoDescriptorWriter {
-    static let editions: [String: Google_Protobuf_Edition] = ["2023": .edition2023, "2024": .edition2024]
+    static let editions: [String: Google_Protobuf_Edition] = ["2023": .edition2023, "2024": .edition2024, "2026": .edition2026]
     private static let visibilities: [String: Google_Protobuf_SymbolVisibility] = ["export": .visibilityExport, "local": .visibilityLocal]
 
     let file: ProtoFile

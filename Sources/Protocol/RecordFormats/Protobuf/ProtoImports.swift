@@ -118,7 +118,9 @@ enum ProtoImports {
         ENFORCE_NAMING_STYLE_UNKNOWN = 0; STYLE2024 = 1; STYLE_LEGACY = 2; STYLE2026 = 3; }
         optional EnforceNamingStyle enforce_naming_style = 7; message VisibilityFeature { enum DefaultSymbolVisibility {
         DEFAULT_SYMBOL_VISIBILITY_UNKNOWN = 0; EXPORT_ALL = 1; EXPORT_TOP_LEVEL = 2; LOCAL_ALL = 3; STRICT = 4; } }
-        optional VisibilityFeature.DefaultSymbolVisibility default_symbol_visibility = 8; extensions 1000 to 9994;
+        optional VisibilityFeature.DefaultSymbolVisibility default_symbol_visibility = 8; message ProtoLimitsFeature {
+        enum EnforceProtoLimits { PROTO_LIMITS_UNKNOWN = 0; LEGACY_NO_EXPLICIT_LIMITS = 1; PROTO_LIMITS2026 = 2; } }
+        optional ProtoLimitsFeature.EnforceProtoLimits enforce_proto_limits = 9; extensions 1000 to 9994;
         extensions 9995 to 9999; extensions 10000; } message FeatureSetDefaults { message FeatureSetEditionDefault {
         optional Edition edition = 3; optional FeatureSet overridable_features = 4; optional FeatureSet fixed_features = 5; }
         repeated FeatureSetEditionDefault defaults = 1; optional Edition minimum_edition = 4; optional Edition maximum_edition = 5; }

@@ -49,6 +49,11 @@ struct ProtoOptionCoder {
         return name.flatMap { extensions?[$0] }
     }
 
+    /// The spellings of protoc, and those of JSON.
+    private static let specialNumbers = [
+        "inf": "Infinity", "infinity": "Infinity", "-inf": "-Infinity", "-infinity": "-Infinity", "nan": "NaN", "-nan": "NaN",
+    ]
+
     /// The encoding of a constant without its tag; nil if it is not of the type.
     static func constant(_ value: ProtoOption.Value, as kind: ProtoSchema.Kind) -> [UInt8]? {
         switch (value, kind) {
@@ -58,9 +63,7 @@ struct ProtoOptionCoder {
         case (.word(let word), .enumeration): return ProtoWriter.scalar(.string(word), as: kind)
         case (.word(let word), .scalar) where kind.encoding != .delimited:
             let word = word.lowercased()
-            if let special = ["inf": "Infinity", "-inf": "-Infinity", "nan": "NaN"][word] {
-                return ProtoWriter.scalar(.string(special), as: kind)
-            }
+            if let special = specialNumbers[word] { return ProtoWriter.scalar(.string(special), as: kind) }
             let number = ProtoTokens.integer(word)?.description ?? String(word.dropLast(word.hasSuffix("f") ? 1 : 0))
             return ProtoWriter.scalar(.literal(number), as: kind)
         default: return nil

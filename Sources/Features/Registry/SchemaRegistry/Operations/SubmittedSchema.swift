@@ -63,6 +63,9 @@ struct SubmittedSchema {
         }
         if let lostTags = try Self.tagDefect(in: body, after: latest) { defect = lostTags }
         if validates || normalizes, defect == nil { defect = Self.defaultsDefect(of: parsed, normalizes: normalizes) }
+        if validates, defect == nil, let unsupported = parsed.unsupportedPart {
+            defect = FormatError("\(unsupported), or set validateNewSchemas to false in the subject's configuration")
+        }
         if !isImport { content.quotedText = (normalizes ? try parsed.normalizedText() : parsed.canonicalText).quoted }
         if normalizes { content.references.sort { ($0.name, $0.target) < ($1.name, $1.target) } }
 
