@@ -156,7 +156,7 @@ import Testing
             "share.partition.max.record.locks": "2000", "consumer.session.timeout.ms": "50000",
         ]
         for (name, value) in defaults { settings[name] = .init(value: value, isOwn: false) }
-        for name in ["share.assignor.offload.enable", "streams.num.warmup.replicas", "share.future"] {
+        for name in ["share.assignor.offload.enable", "streams.future", "share.future"] {
             settings[name] = .init(value: "1", isOwn: true)
         }
         var image = mirror.image

@@ -102,6 +102,21 @@ struct KafkaParityTests {
         #expect(message == "\(kind).session.timeout.ms must be greater than \(name)")
     }
 
+    @Test(
+        arguments: [
+            ("streams.assignor.name", "sticky", "custom"), ("streams.num.warmup.replicas", "3", "-1"),
+            ("streams.acceptable.recovery.lag", "5000000000", "-1"), ("streams.task.offset.interval.ms", "30000", "0"),
+            ("streams.rack.aware.assignment.tags", "zone,rack", nil),
+        ] as [(String, String, String?)])
+    mutating func theStreamsSettingsOfKafka44AreAccepted(name: String, valid: String, invalid: String?) {
+        let message = set(name, valid, of: .group("g"))
+        let described = image.describe(groupConfigsOf: "g", node: node, staticConfigs: [:])
+        #expect(message == nil && described.first { $0.definition.name == name }?.value == valid)
+        guard let invalid else { return }
+        let rejection = set(name, invalid, of: .group("g"))
+        #expect(rejection?.hasPrefix("Invalid value \(invalid)") == true)
+    }
+
     @Test mutating func aStoredHeartbeatIntervalBlocksNoOtherChange() {
         image.replay(.setGroupConfigs(group: "g", [ConfigUpdate(name: "streams.heartbeat.interval.ms", value: "50000")]))
         let message = set("streams.num.standby.replicas", "1", of: .group("g"))

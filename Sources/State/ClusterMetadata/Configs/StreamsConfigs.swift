@@ -26,10 +26,21 @@ package enum StreamsConfigs {
         "group.streams.max.size", .int, "2147483647", .atLeast(1), .atStart,
         "The maximum number of members in a streams group. Further members are rejected.")
 
-    /// The group settings whose bounds are not named as a ``BoundedKey``'s are.
+    /// The group settings that are not declared as keys.
     static let groupEntries = [
         entry(overriding: initialDelay, high: nil, "How long this streams group, when it is empty, waits for further members."),
         entry(overriding: standbyReplicas, high: standbyReplicasMax.name, "The number of standby replicas of this streams group."),
+        stored("streams.assignor.name", .string, "sticky", .oneOf(["sticky"]), "In Kafka, the task assignor of this streams group."),
+        // Kafka 4.4 accepts these, but its only assignor ignores tags, and its coordinator assigns no warm-up tasks.
+        stored(
+            "streams.rack.aware.assignment.tags", .list, "", .any, "In Kafka, the client tags that a custom assignor may use."),
+        stored("streams.num.warmup.replicas", .int, "2", .atLeast(0), "In Kafka, reserved for the number of warm-up tasks."),
+        stored(
+            "streams.acceptable.recovery.lag", .long, "10000", .atLeast(0),
+            "In Kafka, reserved for the lag at which a warm-up task has caught up."),
+        stored(
+            "streams.task.offset.interval.ms", .int, "60000", .atLeast(1),
+            "In Kafka, how often members report the offsets of their tasks."),
     ]
 
     /// The name under which a group overrides a broker setting.
@@ -38,6 +49,15 @@ package enum StreamsConfigs {
     /// The group's own value, or else the broker's.
     package static func value<Value>(of key: BrokerKey<Value>, in own: [String: String]?, _ broker: BrokerSettings) -> Value {
         key.parse(own?[groupName(of: key)]) ?? broker[key]
+    }
+
+    /// A group setting that has no effect. DescribeConfigs lists it only if it is set.
+    private static func stored(
+        _ name: String, _ kind: ConfigKind, _ value: String, _ rule: ConfigRule, _ documentation: String
+    ) -> GroupConfigs.Entry {
+        var config = ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation)
+        config.isListedOnlyWhenSet = true
+        return GroupConfigs.Entry(config: config)
     }
 
     private static func entry<Value>(overriding key: BrokerKey<Value>, high: String?, _ documentation: String) -> GroupConfigs.Entry {
