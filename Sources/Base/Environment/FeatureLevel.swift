@@ -17,8 +17,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     /// The level before this one, at which a cluster does not have this level's features yet.
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
-    /// The levels at which this release serves. The lowest is the last release's highest. The highest adds no format, and
-    /// only ends the time in which the last release may join.
+    /// The levels at which this release serves. The lowest is the last release's highest. The highest ends the time in
+    /// which the last release may join.
     public static let known = FeatureLevel(19)...FeatureLevel(20)
 
     /// The level of empty metadata.
@@ -116,4 +116,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     /// of archived objects is packed. A coordinator shard appends its entries to the file `changes`. A partition's manifest may be
     /// overwritten in place.
     public static let checkpointPages = FeatureLevel(19)
+    /// Members of streams groups can have instance ids.
+    public static let staticStreamsMembers = FeatureLevel(20)
 }

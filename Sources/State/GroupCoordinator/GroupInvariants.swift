@@ -64,6 +64,11 @@ package enum GroupInvariants {
         let logged = group.logged
         audit.check(logged.members.names == group.members.names, "the leader must track exactly the logged members of a streams group")
         let members = Array(logged.members.unordered)
+        let staticMembers = logged.members.inOrder.filter { $0.value.info.instanceID != nil }
+        audit.check(
+            staticMembers.count == logged.instances.count
+                && staticMembers.allSatisfy { id, member in member.info.instanceID.flatMap { logged.instances[$0] } == id },
+            "each instance id of a streams group must belong to exactly one member")
         let held = members.flatMap(\.held)
         let active = held.filter { !$0.isStandby }
         audit.check(Set(active).count == active.count, "no two members may hold the same active task")

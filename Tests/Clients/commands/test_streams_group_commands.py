@@ -23,6 +23,7 @@ from harness.waiting import until
 pytestmark = pytest.mark.computes(seconds=15)
 
 TOPIC_AUTHORIZATION_FAILED = 29
+FENCED_INSTANCE_ID = 82
 MISSING_INTERNAL_TOPICS = 3
 
 
@@ -166,6 +167,33 @@ def test_no_task_moves_when_the_coordinator_is_killed_also_behind_a_single_addre
             settle(bert, tasks=4)
     finally:
         balancer.end()
+
+
+def test_a_static_member_needs_the_feature_level_and_keeps_its_tasks_through_restarts(new_node: Callable[..., Node]) -> None:
+    node = new_node({"feature-level-max": 19})
+    configure(node, "counter")
+    run(node, "topics", "create", "lines", "--partitions", "2")
+
+    def static(name: str, instance: str) -> StreamsMember:
+        return StreamsMember(node.address, "counter", name, "lines", instance=instance)
+
+    with static("anna", "pod-0") as anna, static("bert", "pod-1") as bert, static("carl", "pod-0") as carl:
+        assert "--finalize" in anna.send_heartbeat(0)["ErrorMessage"]
+        node.stop()
+        node.config = None
+        node.start()
+        run(node, "cluster", "upgrade", "--finalize")
+        settle(anna, bert, tasks=4, standbys=2)
+        assert anna.send_heartbeat(-2)["ErrorCode"] == 0
+        node.stop()
+        node.start()
+        bert.beat()
+        carl.beat()
+        assert (carl.epoch, carl.active, carl.standby) == (anna.epoch, anna.active, anna.standby)
+        assert anna.send_heartbeat(anna.epoch)["ErrorCode"] == FENCED_INSTANCE_ID
+        found = described(node, "counter")
+        assert (found["state"], found["generation"]) == ("Stable", anna.epoch)
+        assert "pod-0" in run(node, "groups", "describe", "counter")
 
 
 def test_a_group_continues_with_its_offsets_and_settings_after_a_restore(new_node: Callable[..., Node], store: FaultyStore) -> None:

@@ -14,8 +14,9 @@ RETRIED = (COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINA
 class StreamsMember:
     """Has the topology of a word count: subtopology 0 repartitions `source`, and subtopology 1 counts. It sends a heartbeat only when asked to."""
 
-    def __init__(self, addresses: str, group: str, name: str, source: str, login: Login | None = None) -> None:
+    def __init__(self, addresses: str, group: str, name: str, source: str, login: Login | None = None, instance: str | None = None) -> None:
         self.addresses, self.group, self.name, self.login = addresses.split(","), group, name, login
+        self.instance = instance
         self.epoch = 0
         self.tasks: dict[str, list[dict[str, Any]]] = {role: [] for role in ROLES}
         self.statuses: dict[int, str] = {}
@@ -23,7 +24,12 @@ class StreamsMember:
         repartition, changelog = f"{group}-repartition", f"{group}-changelog"
         counting = {"RepartitionSourceTopics": [{"Topic": repartition}], "StateChangelogTopics": [{"Topic": changelog}]}
         subtopologies = [{"SubtopologyId": "0", "SourceTopics": [source], "RepartitionSinkTopics": [repartition]}, {"SubtopologyId": "1", **counting}]
-        self.joining = {"Topology": {"Subtopologies": subtopologies}, "RebalanceTimeoutMs": 300_000, "ProcessId": f"process-{name}", "ClientTags": []}
+        self.joining = {
+            "Topology": {"Subtopologies": subtopologies},
+            "RebalanceTimeoutMs": 300_000,
+            "ProcessId": f"process-{instance or name}",
+            "ClientTags": [],
+        }
         self.joining["UserEndpoint"] = {"Host": f"{name}.example", "Port": 8080}
 
     def __enter__(self) -> "StreamsMember":
@@ -80,8 +86,8 @@ class StreamsMember:
         return until(f"the coordinator responds to {api}", attempt)
 
     def send_heartbeat(self, epoch: int) -> dict[str, Any]:
-        request = dict.fromkeys(("InstanceId", "RackId", "Topology", "ProcessId", "UserEndpoint", "ClientTags", "TaskOffsets", "TaskEndOffsets"))
-        request |= {"GroupId": self.group, "MemberId": f"member-{self.name}", "MemberEpoch": epoch, **self.tasks}
+        request = dict.fromkeys(("RackId", "Topology", "ProcessId", "UserEndpoint", "ClientTags", "TaskOffsets", "TaskEndOffsets"))
+        request |= {"GroupId": self.group, "MemberId": f"member-{self.name}", "MemberEpoch": epoch, "InstanceId": self.instance, **self.tasks}
         return self.call("StreamsGroupHeartbeat", 0, request | (self.joining if epoch == 0 else {}))
 
     def beat(self) -> None:

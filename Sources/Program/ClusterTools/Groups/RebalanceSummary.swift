@@ -206,7 +206,7 @@ extension RebalanceSummary.Cause {
         "leaderRejoined": "the leader rejoins of its own accord. Look for the reason in that client's log",
     ]
 
-    /// A streams group rejects static members, and its session timeout is a setting of the group.
+    /// Static members of a streams group need Kafka Streams 4.4, and its session timeout is a setting of the group.
     fileprivate static let streamsAdvice: [String: String] = [
         "sessionExpired":
             "members stop sending heartbeats. Look for long process pauses or network outages, or raise streams.session.timeout.ms",

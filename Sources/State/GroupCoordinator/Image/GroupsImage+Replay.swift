@@ -32,7 +32,7 @@ extension GroupsImage {
             if change == .created, groups[record.group] == nil { groups[record.group] = GroupImage(membership: .share(ShareMembership())) }
             groups[record.group]?.membership.replayShare(change)
         case .streams(let change):
-            featureLevel = max(featureLevel, .streamsGroups)
+            featureLevel = max(featureLevel, change.featureLevel)
             if case .begun = change, groups[record.group] == nil { groups[record.group] = GroupImage() }
             groups[record.group]?.membership.replayStreams(change)
         case .holdAbandoned(let member):

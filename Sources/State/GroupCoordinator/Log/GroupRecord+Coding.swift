@@ -24,13 +24,16 @@ extension GroupRecord {
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
     /// Version 3 added their write order, groups of the consumer protocol, and the offset history. Version 4 added topic ids.
-    /// Version 5 added share groups, and version 6 the members that have given up on a held heartbeat. Version 7 added streams groups.
+    /// Version 5 added share groups, and version 6 the members that have given up on a held heartbeat. Version 7 added streams groups,
+    /// and version 8 their static members.
     static let versions = FormatVersions(
         since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs, .shareGroups, .impatientMembers,
-        .streamsGroups)
+        .streamsGroups, .staticStreamsMembers)
 
     package func encode(into writer: inout EntryWriter) {
-        var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))
+        // A new coordinator can inherit a static member before its metadata has the level. It must not drop the instance id.
+        let level = if case .streams(let change) = change { max(writer.featureLevel, change.featureLevel) } else { writer.featureLevel }
+        var packed = PackedWriter(Self.versions.written(at: level))
         switch change {
         case .generation(let generation):
             packed.begin(.generation, group)

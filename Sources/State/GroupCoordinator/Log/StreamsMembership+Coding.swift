@@ -16,6 +16,8 @@ extension StreamsChange {
         case target = 7
         case settled = 8
         case shutdown = 9
+        case away = 10
+        case replaced = 11
     }
 
     func write(to packed: inout PackedWriter) {
@@ -54,6 +56,13 @@ extension StreamsChange {
         case .shutdown(let member):
             packed.byte(Kind.shutdown.rawValue)
             packed.text(member)
+        case .away(let member):
+            packed.byte(Kind.away.rawValue)
+            packed.text(member)
+        case .replaced(let member, let successor):
+            packed.byte(Kind.replaced.rawValue)
+            packed.text(member)
+            packed.text(successor)
         }
     }
 
@@ -69,6 +78,8 @@ extension StreamsChange {
         case .target: self = .target(try [MemberTarget](from: &packed), try packed.fact())
         case .settled: self = .settled(milliseconds: try packed.signed(), lastMember: try packed.text())
         case .shutdown: self = .shutdown(member: try packed.text())
+        case .away: self = .away(member: try packed.text())
+        case .replaced: self = .replaced(member: try packed.text(), by: try packed.text())
         case nil:
             throw EntryCodingError(description: "a streams group record of kind \(number), which this version of Martlet does not know")
         }
@@ -89,6 +100,7 @@ extension StreamsMembership {
             member.info.write(to: &packed)
             member.progress.write(to: &packed)
             member.target.write(to: &packed)
+            if packed.version >= 8, member.info.instanceID != nil { packed.flag(member.isAway) }
         }
         packed.signed(Int64(endpointEpoch))
         packed.optionalText(shutdownRequester)
@@ -109,10 +121,10 @@ extension StreamsMembership {
             try inOrder(previous, Name(id))
             previous = Name(id)
             let info = try StreamsMemberInfo(from: &packed)
-            set(
-                StreamsMember(
-                    info: info, progress: try Reconciliation<StreamsTask>(from: &packed), target: try StreamsTask.sorted(from: &packed)),
-                as: id)
+            var member = StreamsMember(
+                info: info, progress: try Reconciliation<StreamsTask>(from: &packed), target: try StreamsTask.sorted(from: &packed))
+            if info.instanceID != nil { member.isAway = try packed.flag() }
+            set(member, as: id)
         }
         endpointEpoch = try packed.int32()
         shutdownRequester = try packed.optionalText()
@@ -239,6 +251,7 @@ extension StreamsMemberInfo: PackedPart {
         tags.write(to: &packed)
         packed.optionalText(endpoint?.host)
         if let port = endpoint?.port { packed.signed(Int64(port)) }
+        if packed.version >= 8 { packed.optionalText(instanceID) }
     }
 
     fileprivate init(from packed: inout PackedReader) throws(EntryCodingError) {
@@ -247,6 +260,7 @@ extension StreamsMemberInfo: PackedPart {
             clientHost: try packed.commonText(), rebalanceTimeoutMilliseconds: try packed.int32(), topologyEpoch: try packed.int32(),
             tags: try [StreamsTopology.Property](from: &packed))
         if let host = try packed.optionalText() { endpoint = Endpoint(host: host, port: try narrowed(packed.signed())) }
+        if packed.version >= 8 { instanceID = try packed.optionalText() }
     }
 }
 

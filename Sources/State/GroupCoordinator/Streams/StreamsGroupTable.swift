@@ -13,6 +13,9 @@ struct TaskHolders {
         holders[task.asActive]?.contains { $0.process == Name(process) || (!$0.isStandby && !task.isStandby) } ?? false
     }
 
+    /// Whether a member of the process has the task in either role.
+    func has(_ task: StreamsTask, in process: String) -> Bool { holders[task.asActive]?.contains { $0.process == Name(process) } ?? false }
+
     mutating func add(_ member: StreamsMember) {
         for task in member.held { holders[task.asActive, default: []].append((Name(member.info.processID), task.isStandby)) }
     }
@@ -68,6 +71,8 @@ final class LiveStreamsGroup: TrackedGroup {
         return logged
     }
 
+    func member(instance: String) -> LiveConsumer? { logged.instances[instance].flatMap { members[$0] } }
+
     /// Why the group has no tasks; nil if it is ready.
     var obstacle: TaskLayout.Obstacle? {
         var obstacle = logged.layout.obstacle
@@ -93,7 +98,8 @@ final class LiveStreamsGroup: TrackedGroup {
     }
 
     func cause(_ kind: RebalanceCause.Kind, of member: LiveConsumer, milliseconds: Int64 = 0) -> RebalanceCause {
-        RebalanceCause(kind, member: member.id, clientID: logged(member).info.clientID, milliseconds: milliseconds)
+        let info = logged(member).info
+        return RebalanceCause(kind, member: member.id, clientID: info.clientID, instanceID: info.instanceID, milliseconds: milliseconds)
     }
 }
 
@@ -132,6 +138,22 @@ final class StreamsGroupTable: MemberTable {
         group.log(.removed(member.id, at: decision.wallTime), of: member.id, &decision)
         group.raiseEpoch([cause], &decision)
         if group.members.isEmpty { live[group.name] = nil }
+    }
+
+    /// A static member's client has stopped. The tasks that it had to revoke are free, and it keeps the others until its session ends.
+    func vacate(_ member: LiveConsumer, in group: LiveStreamsGroup, _ decision: inout GroupDecision) {
+        guard !group.logged(member).isAway else { return }
+        group.log(.away(member: member.id), of: member.id, &decision)
+        member.rebalanceDeadline = nil
+        armExpiry(of: member, in: group)
+    }
+
+    /// Gives a static member's tasks and target to a new member id. The caller must track the successor.
+    func replace(_ member: LiveConsumer, with successor: String, in group: LiveStreamsGroup, _ decision: inout GroupDecision) {
+        vacate(member, in: group, &decision)
+        drop(member, from: group)
+        timers.cancel(member.expiryTimer)
+        group.log(.replaced(member: member.id, by: successor), &decision)
     }
 
     // MARK: - Liveness
@@ -186,6 +208,7 @@ final class StreamsGroupTable: MemberTable {
             group.reconnectionWait = adoption.reconnectionWait
             for (id, logged) in group.logged.members.inOrder {
                 let member = track(id, in: group, session: session, at: now)
+                member.isStatic = logged.info.instanceID != nil
                 group.holders.add(logged)
                 guard !logged.progress.revoking.isEmpty else { continue }
                 resumeRevocation(of: member, in: group, timeout: logged.info.rebalanceTimeout, adoption)
@@ -207,8 +230,10 @@ extension StreamsMembership {
     /// - Parameter version: that of OffsetCommit; nil in a transaction.
     func validateCommit(by committer: Committer, version: Int16?, of partitions: () -> [GroupPartition]) -> ErrorCode? {
         if members.isEmpty, committer.generation < 0 { return nil }
-        guard let progress = members[committer.member]?.progress else { return .unknownMemberId }
+        guard let member = members[committer.member] else { return .unknownMemberId }
         if let version, version < 9 { return .unsupportedVersion }
+        guard !member.isAway else { return .staleMemberEpoch }
+        let progress = member.progress
         if committer.generation == progress.epoch { return nil }
         guard committer.generation >= 0, committer.generation < progress.epoch else { return .staleMemberEpoch }
         let held = Set(progress.holdings.filter { $0.since <= committer.generation }.map(\.item))
@@ -221,6 +246,6 @@ extension StreamsMembership {
     func validateFetch(member id: String?, epoch: Int32) -> ErrorCode? {
         if id == nil, epoch < 0 { return nil }
         guard let member = id.flatMap({ members[$0] }) else { return .unknownMemberId }
-        return epoch == member.progress.epoch ? nil : .staleMemberEpoch
+        return epoch == member.progress.epoch && !member.isAway ? nil : .staleMemberEpoch
     }
 }

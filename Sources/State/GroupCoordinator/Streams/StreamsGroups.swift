@@ -139,8 +139,8 @@ package struct StreamsReporter {
         }
         var entry = Response.Member()
         entry.memberId = id
-        entry.memberEpoch = member.progress.epoch
-        entry.instanceId = nil
+        entry.memberEpoch = member.isAway ? HeartbeatContents.awayEpoch : member.progress.epoch
+        entry.instanceId = member.info.instanceID
         entry.rackId = member.info.rackID
         entry.clientId = member.info.clientID
         entry.clientHost = member.info.clientHost
@@ -181,7 +181,7 @@ package struct StreamsReporter {
         description.members = members.map { id, member in
             .with {
                 $0.memberId = id
-                $0.groupInstanceId = nil
+                $0.groupInstanceId = member.info.instanceID
                 $0.clientId = member.info.clientID
                 $0.clientHost = member.info.clientHost
             }
@@ -205,7 +205,8 @@ package struct StreamsReporter {
         inspection.members = group.members.inOrder.map { id, live in
             let member = group.logged(live)
             return GroupInspection.Member(
-                id: id, client: member.info.clientID, host: member.info.clientHost, lastSeenMs: (now - live.lastSeen).milliseconds,
+                id: id, instance: member.info.instanceID, client: member.info.clientID, host: member.info.clientHost,
+                lastSeenMs: (now - live.lastSeen).milliseconds,
                 sessionLeftMs: (live.expiry.at - now).milliseconds, sessionTimeoutMs: session,
                 rebalanceTimeoutMs: member.info.rebalanceTimeoutMilliseconds, heartbeatMs: live.pace.advertised?.milliseconds,
                 disconnectedMs: live.absence.map { (now - $0.since).milliseconds },

@@ -94,8 +94,8 @@ struct ImageCodingTests {
     }
 
     @Test func anImageOfANewerVersionIsNamed() {
-        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [8, 0])) }
-        #expect(error?.description.contains("version 8") == true)
+        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [9, 0])) }
+        #expect(error?.description.contains("version 9") == true)
     }
 
     @Test func namesThatStandTwiceAreDamage() {

@@ -61,8 +61,8 @@ struct RecordCodingTests {
     @Test func anUnknownKindOrVersionIsNamed() {
         let unknown = #expect(throws: EntryCodingError.self) { try GroupRecord(encoded: ByteBuffer(bytes: [99, 1, 1, 0x67])) }
         #expect(unknown?.description.contains("kind 99") == true)
-        let newer = #expect(throws: EntryCodingError.self) { try GroupRecord(encoded: ByteBuffer(bytes: [7, 8, 1, 0x67])) }
-        #expect(newer?.description.contains("kind 7 has version 8") == true)
+        let newer = #expect(throws: EntryCodingError.self) { try GroupRecord(encoded: ByteBuffer(bytes: [7, 9, 1, 0x67])) }
+        #expect(newer?.description.contains("kind 7 has version 9") == true)
     }
 
     @Test func announcedLengthsAreCheckedBeforeMemoryIsTaken() {

@@ -70,6 +70,30 @@ struct StreamsGroupTests {
         #expect(a.last.response.status?.last?.statusDetail == detail)
     }
 
+    @Test func theOrderOfATopologysListsDoesNotMatter() {
+        func join(_ id: String, _ sources: [String], joins: [[Int16]], isReversed: Bool = false) -> ErrorCode {
+            func ordered<Item>(_ items: [Item]) -> [Item] { isReversed ? items.reversed() : items }
+            var changelog = StreamsGroupHeartbeatRequest.TopicInfo.named("changes")
+            changelog.configs = ordered(["cleanup.policy", "retention.ms"]).map { key in .with { $0.key = key } }
+            var part = StreamsGroupHeartbeatRequest.Subtopology()
+            (part.subtopologyId, part.sourceTopics, part.repartitionSinkTopics) = ("0", sources, ordered(["x", "y"]))
+            part.stateChangelogTopics = ordered([changelog, .named("other-changes")])
+            part.copartitionGroups = joins.map { positions in .with { $0.sourceTopics = positions } }
+            var reader = StreamsGroupHeartbeatRequest.Subtopology()
+            (reader.subtopologyId, reader.sourceTopics, reader.repartitionSourceTopics) = ("1", ["z"], ordered([.named("x"), .named("y")]))
+            reader.copartitionGroups = [.with { ($0.sourceTopics, $0.repartitionSourceTopics) = ([0], [isReversed ? 1 : 0]) }]
+            let member = TestStreamsMember(coordinator, id)
+            member.topology.subtopologies = ordered([part, reader])
+            return member.beat()
+        }
+        #expect(join("a", ["t", "u", "v", "w"], joins: [[1, 0], [2, 3]]) == .none)
+        #expect(join("b", ["t", "u", "v", "w"], joins: [[3, 2], [0, 1]]) == .none)
+        #expect(join("c", ["v", "t", "w", "u"], joins: [[0, 2], [1, 3]], isReversed: true) == .none)
+        // The same positions name other topics here.
+        #expect(join("d", ["v", "t", "w", "u"], joins: [[1, 0], [2, 3]]) == .invalidRequest)
+        #expect(join("e", ["t", "u", "v", "w"], joins: [[0, 1]]) == .invalidRequest)
+    }
+
     @Test func aTopicWithTwoReadersIsRejected() {
         let member = TestStreamsMember(coordinator, "a")
         member.topology.subtopologies.append(.with { ($0.subtopologyId, $0.sourceTopics) = ("1", ["t"]) })

@@ -13,8 +13,13 @@ struct StreamsLifeTests {
         var members: [TestStreamsMember] = []
         private var serial = 0
 
-        init(seed: UInt64) {
+        private let hasStaticMembers: Bool
+        private(set) var restarts = 0
+
+        init(seed: UInt64, hasStaticMembers: Bool = true) {
             random = SeededRandom(seed: seed)
+            self.hasStaticMembers = hasStaticMembers
+            if hasStaticMembers { coordinator.featureLevel = .staticStreamsMembers }
         }
 
         func step() {
@@ -32,6 +37,7 @@ struct StreamsLifeTests {
                 #expect(member?.beat(isLost: true).isNone ?? true)
                 if serial % 2 == 0 { member?.reconnect() }
             case 9: coordinator.advance(.milliseconds(50))
+            case 17..<20 where member?.instance != nil: if let member { restart(member) }
             case 10..<17: member?.finishSwitch()
             default: #expect(member?.beat().isNone ?? true, "a living member keeps its place")
             }
@@ -42,8 +48,23 @@ struct StreamsLifeTests {
             let process = UInt16.random(in: 1...4, using: &random)
             let member = TestStreamsMember(coordinator, "m\(serial)", process: "p\(process)")
             (member.topology, member.port) = (.regrouping, process)
+            if hasStaticMembers, serial % 4 != 0 { member.instance = "i\(serial)" }
             members.append(member)
             #expect(member.beat().isNone)
+        }
+
+        /// The successor may have another member id, and be in another process. The others go on meanwhile.
+        private func restart(_ member: TestStreamsMember) {
+            #expect(member.stop().isNone)
+            members.removeAll { $0 === member }
+            members.randomElement(using: &random)?.beat()
+            let process = Bool.random(using: &random) ? member.process : "p\(Int.random(in: 1...4, using: &random))"
+            let successor = TestStreamsMember(coordinator, serial % 3 == 0 ? member.id : "m\(serial)", process: process)
+            (successor.topology, successor.port, successor.instance) = (member.topology, member.port, member.instance)
+            successor.reconnect()
+            members.append(successor)
+            #expect(successor.beat().isNone)
+            restarts += 1
         }
 
         func failOver() {
@@ -71,9 +92,9 @@ struct StreamsLifeTests {
         var activeTasks: [Set<StreamsTask>] { members.map { $0.running.filter { !$0.isStandby } } }
     }
 
-    @Test(arguments: GroupSeeds.chosen(1...40))
-    func noTaskHasTwoOwnersAndTheGroupConverges(seed: UInt64) throws {
-        let life = Life(seed: seed)
+    @Test(arguments: GroupSeeds.chosen(1...40), [false, true])
+    func noTaskHasTwoOwnersAndTheGroupConverges(seed: UInt64, hasStaticMembers: Bool) throws {
+        let life = Life(seed: seed, hasStaticMembers: hasStaticMembers)
         for _ in 0..<300 {
             life.step()
             try #require(life.isSafe)
@@ -102,6 +123,7 @@ struct StreamsLifeTests {
     func aSnapshotAtAnyPointAndTheRecordsAfterItGiveTheSameImage(seed: UInt64) throws {
         let life = Life(seed: seed)
         for _ in 0..<200 { life.step() }
+        while life.restarts == 0 { life.step() }
         life.members.first?.leave(shutsDown: true)
         var image = GroupsImage()
         for record in life.coordinator.log {

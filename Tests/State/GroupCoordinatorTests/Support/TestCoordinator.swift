@@ -19,6 +19,7 @@ final class TestCoordinator {
     private(set) var confirmedLeadership = false
     /// Checks that cost too much for large groups.
     var comparesImages = true
+    var featureLevel = FeatureLevel.known.lowerBound
     /// The jobs that the logic has asked for and that have not run yet.
     private(set) var jobs: [AssignmentJob] = []
     var shareJobs: [ShareStateJob] = []
@@ -53,7 +54,7 @@ final class TestCoordinator {
     var wallTime: WallTime { WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000) }
 
     func perform(_ operation: (ConsumerGroups, inout GroupDecision) -> Void) {
-        var decision = GroupDecision(now: now, wallTime: wallTime, featureLevel: FeatureLevel.known.lowerBound)
+        var decision = GroupDecision(now: now, wallTime: wallTime, featureLevel: featureLevel)
         operation(logic, &decision)
         confirmedLeadership = decision.confirmsLeadership
         var audit = InvariantAudit()

@@ -15,6 +15,7 @@ final class TestStreamsMember {
     var client: GroupClient
     var topology = Request.Topology.counting
     var port: UInt16?
+    var instance: String?
     var epoch: Int32 = 0
     /// The last assignment that it was told, the one that it is switching to, and the one that it runs.
     private(set) var told: Set<StreamsTask> = []
@@ -43,6 +44,7 @@ final class TestStreamsMember {
         var request = Request()
         (request.groupId, request.memberId, request.memberEpoch, request.endpointInformationEpoch) = ("g", id, epoch, endpointEpoch)
         (request.instanceId, request.rackId, request.taskOffsets, request.taskEndOffsets, request.clientTags) = (nil, nil, nil, nil, nil)
+        request.instanceId = instance
         let isJoin = epoch == 0
         (request.topology, request.processId, request.rebalanceTimeoutMs) = isJoin ? (topology, process, 300_000) : (nil, nil, -1)
         request.userEndpoint = isJoin ? port.map { port in .with { ($0.host, $0.port) = ("host", port) } } : nil
@@ -92,6 +94,12 @@ final class TestStreamsMember {
     @discardableResult
     func leave(shutsDown: Bool = false) -> ErrorCode {
         beat { ($0.memberEpoch, $0.shutdownApplication, $0.topology) = (-1, shutsDown, nil) }
+    }
+
+    /// A static member's client closes, and its place is kept.
+    @discardableResult
+    func stop(shutsDown: Bool = false) -> ErrorCode {
+        beat { ($0.memberEpoch, $0.shutdownApplication, $0.topology) = (-2, shutsDown, nil) }
     }
 }
 

@@ -48,7 +48,7 @@ extension StreamsGroupDescribeResponse.Group: DescribableGroup {
         for config in internalTopics.flatMap(\.configs) { bytes += 4 + config.key.utf8.count + config.value.utf8.count }
         for member in members {
             let names = [member.memberId, member.clientId, member.clientHost, member.processId, member.rackId, member.userEndpoint?.host]
-            bytes += names.reduce(64) { $0 + ($1?.utf8.count ?? 0) }
+            bytes += (names + [member.instanceId]).reduce(64) { $0 + ($1?.utf8.count ?? 0) }
             for tag in member.clientTags { bytes += 4 + tag.key.utf8.count + tag.value.utf8.count }
             for tasks in [member.assignment, member.targetAssignment].flatMap({ $0.activeTasks + $0.standbyTasks }) {
                 bytes += 4 + tasks.subtopologyId.utf8.count + 4 * tasks.partitions.count

@@ -60,6 +60,23 @@ final class LiveConsumer: TrackedMember {
         sessionDeadline = now + session
     }
 
+    /// Checks that a joining member may take the instance id of this one, which has not left. This one may have crashed, and the other may
+    /// be its restart, so the rejection is fatal to the client only if this one is known to be alive.
+    func checkTakeover(session: Duration, _ limits: GroupLimits, at now: Instant) throws(MemberRefusal) {
+        if let loss {
+            if absence?.until ?? loss.closedAt + limits.reconnectWait <= now { return }
+            throw MemberRefusal(.coordinatorLoadInProgress, "The member with this instance id has disconnected and may still return.")
+        }
+        // A machine that crashes closes no connection. Only the member's next heartbeat shows that it is alive.
+        let since = contestedAt.flatMap { now - $0 < session ? $0 : nil } ?? now
+        guard lastSeen > since else {
+            contestedAt = since
+            throw MemberRefusal(.coordinatorLoadInProgress, "The member with this instance id may have crashed.")
+        }
+        contestedAt = nil
+        throw .unreleasedInstance
+    }
+
     /// Nil without an open connection.
     var witness: ConnectionLoss.Witness? {
         guard let connection, loss == nil else { return nil }
@@ -199,6 +216,8 @@ final class LiveConsumerGroup: TrackedGroup {
 
 /// Why a request to a consumer group is rejected.
 struct MemberRefusal: Error {
+    static let unreleasedInstance = MemberRefusal(.unreleasedInstanceId, "Another member has this instance id and has not left.")
+
     let code: ErrorCode
     let message: String
 

@@ -97,23 +97,10 @@ package final class ConsumerHeartbeats {
         // A holder that was fenced joins again with its own ids. Kafka rejects it, which is fatal to the client.
         guard let holder = instance.flatMap({ group.member(instance: $0) }), !holder.id.hasSameBytes(as: id) else { return nil }
         let logged = group.logged(holder)
-        if group.members[id] == nil {
-            if logged.isAway || logged.info.classic != nil { return holder }
-            // The holder may have crashed, and this may be its restart. That must not be fatal.
-            if let loss = holder.loss {
-                if holder.absence?.until ?? loss.closedAt + state.limits.reconnectWait <= now { return holder }
-                throw MemberRefusal(.coordinatorLoadInProgress, "The member with this instance id has disconnected and may still return.")
-            }
-            // A machine that crashes closes no connection. Only the holder's next heartbeat shows that it is alive.
-            let session = state.catalog.timing(of: group.name).sessionTimeout
-            let since = holder.contestedAt.flatMap { now - $0 < session ? $0 : nil } ?? now
-            guard holder.lastSeen > since else {
-                holder.contestedAt = since
-                throw MemberRefusal(.coordinatorLoadInProgress, "The member with this instance id may have crashed.")
-            }
-            holder.contestedAt = nil
-        }
-        throw MemberRefusal(.unreleasedInstanceId, "Another member has this instance id and has not left.")
+        guard group.members[id] == nil else { throw .unreleasedInstance }
+        if logged.isAway || logged.info.classic != nil { return holder }
+        try holder.checkTakeover(session: state.catalog.timing(of: group.name).sessionTimeout, state.limits, at: now)
+        return holder
     }
 
     private func update(

@@ -30,7 +30,7 @@ package struct StreamsMembership: Equatable, Sendable {
     private(set) var members = NameTable<StreamsMember>()
     /// Oldest first.
     var stored: [StoredTasks] = []
-    /// The member that has asked the application to shut down. The request holds until the group is empty.
+    /// The member that has asked the application to shut down. The request holds until all members have left or are away.
     var shutdownRequester: String?
     /// When the last member left; nil while the group has members.
     package internal(set) var emptySince: WallTime?
@@ -41,6 +41,9 @@ package struct StreamsMembership: Equatable, Sendable {
     private(set) var layout: TaskLayout
     /// The number of members that do not have their part of the target.
     private(set) var unsettled = 0
+    /// The member id for each instance id.
+    private(set) var instances = NameTable<String>()
+    private var awayCount = 0
     private var memberBytes = 0
 
     init(_ topology: StreamsTopology, inputs: StreamsInputs = StreamsInputs(), metadataVersion: UInt64 = 0, emptySince: WallTime?) {
@@ -58,7 +61,7 @@ package struct StreamsMembership: Equatable, Sendable {
 
     var state: GroupState {
         if members.isEmpty { return .empty }
-        return layout.obstacle != nil ? .notReady : !hasCurrentTarget ? .assigning : isSettled ? .stable : .reconciling
+        return layout.obstacle != nil ? .notReady : !hasCurrentTarget ? .assigning : isSettled && awayCount == 0 ? .stable : .reconciling
     }
 
     func isSettled(_ member: StreamsMember) -> Bool { member.progress.hasReached(member.target, epoch: assignmentEpoch) }
@@ -81,7 +84,8 @@ package struct StreamsMembership: Equatable, Sendable {
     package var partitionOwners: [(member: MemberImage, partitions: [String: [Int32]])] {
         members.inOrder.map { id, member in
             let image = MemberImage(
-                id: id, instanceID: nil, clientID: member.info.clientID, clientHost: member.info.clientHost, sessionTimeoutMilliseconds: -1,
+                id: id, instanceID: member.info.instanceID, clientID: member.info.clientID, clientHost: member.info.clientHost,
+                sessionTimeoutMilliseconds: -1,
                 rebalanceTimeoutMilliseconds: member.info.rebalanceTimeoutMilliseconds, protocols: [], assignment: [])
             return (image, partitions(of: member.assigned.filter { !$0.isStandby }))
         }
@@ -96,6 +100,7 @@ package struct StreamsMembership: Equatable, Sendable {
         case .member(let id, let info):
             var member = members[id] ?? StreamsMember(info: info)
             member.info = info
+            member.isAway = false
             set(member, as: id)
             emptySince = nil
             if let index = stored.firstIndex(where: { $0.process.hasSameBytes(as: info.processID) }) { stored[index].isBack = true }
@@ -107,9 +112,18 @@ package struct StreamsMembership: Equatable, Sendable {
             guard let member = members[id] else { return }
             set(nil, as: id)
             storeTasks(of: member)
-            guard members.isEmpty else { return }
-            emptySince = time
-            shutdownRequester = nil
+            if members.isEmpty { emptySince = time }
+            endShutdownIfStopped()
+        case .away(let id):
+            guard var member = members[id], member.info.instanceID != nil else { return }
+            member.progress = member.progress.vacated
+            member.isAway = true
+            set(member, as: id)
+            endShutdownIfStopped()
+        case .replaced(let id, let successor):
+            guard let member = members[id], members[successor] == nil else { return }
+            set(nil, as: id)
+            set(member, as: successor)
         case .epoch(let number): epoch = number
         case .inputs(let inputs, let version):
             self.inputs = inputs
@@ -135,11 +149,19 @@ package struct StreamsMembership: Equatable, Sendable {
         for case (let counted?, let step) in [(former, -1), (member, 1)] {
             memberBytes += step * counted.info.footprint(id: id)
             if !isSettled(counted) { unsettled += step }
+            if counted.isAway { awayCount += step }
         }
+        if let instance = former?.info.instanceID { instances[instance] = nil }
+        if let instance = member?.info.instanceID { instances[instance] = id }
         let endpoint = member?.info.endpoint
         if endpoint != former?.info.endpoint || (endpoint != nil && member?.assigned != former?.assigned) {
             endpointEpoch = Rebalancer.next(endpointEpoch)
         }
+    }
+
+    /// Static members that restart within their sessions never leave the group empty. They must not be told to shut down again.
+    private mutating func endShutdownIfStopped() {
+        if awayCount == members.count { shutdownRequester = nil }
     }
 
     private mutating func storeTasks(of member: StreamsMember) {

@@ -33,6 +33,27 @@ package struct StreamsTopology: Equatable, Sendable {
         var copartitionGroups: [[Int32]]
 
         var inputs: [String] { sources + repartitionSources.map(\.name) }
+
+        /// The same subtopology with every list sorted.
+        fileprivate var normalized: Self {
+            func sorted(_ topics: [InternalTopic]) -> [InternalTopic] {
+                topics.sorted { $0.name < $1.name }.map { topic in
+                    var topic = topic
+                    topic.configs.sort { $0.key < $1.key }
+                    return topic
+                }
+            }
+            var result = Self(
+                id: id, sources: sources.sorted(), repartitionSources: sorted(repartitionSources),
+                repartitionSinks: repartitionSinks.sorted(), changelogs: sorted(changelogs), copartitionGroups: [])
+            let positions = Dictionary(zip(result.inputs, Int32(0)...), uniquingKeysWith: min)
+            let moved: [Int32] = inputs.map { positions[$0] ?? -1 }
+            let groups: [[Int32]] = copartitionGroups.map { group in
+                group.map { moved.indices.contains(Int($0)) ? moved[Int($0)] : -1 }.sorted()
+            }
+            result.copartitionGroups = groups.sorted { $0.lexicographicallyPrecedes($1) }
+            return result
+        }
     }
 
     let epoch: Int32
@@ -71,6 +92,12 @@ package struct StreamsTopology: Equatable, Sendable {
 
     func subtopology(of task: StreamsTask) -> Subtopology? {
         subtopologies.indices.contains(Int(task.subtopology)) ? subtopologies[Int(task.subtopology)] : nil
+    }
+
+    /// Whether both describe the same application. Kafka Streams takes the order of some lists from hash sets, so it differs between
+    /// instances (KAFKA-21302). The stored topology keeps the order of its first member.
+    func isEquivalent(to other: Self) -> Bool {
+        epoch == other.epoch && subtopologies.elementsEqual(other.subtopologies) { $0 == $1 || $0.normalized == $1.normalized }
     }
 
     /// Why no state of the cluster's topics could let it run; nil if it is valid.

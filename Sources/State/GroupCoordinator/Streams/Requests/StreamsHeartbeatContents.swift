@@ -21,9 +21,9 @@ struct StreamsHeartbeatContents {
         if let problem = topology?.problem { throw MemberRefusal(.streamsInvalidTopology, problem) }
     }
 
-    /// Version 0 has fields for these, but Kafka 4.3 rejects them too.
+    /// Version 0 has fields for these. Kafka Streams sends task offsets and warm-up tasks only in version 1, and Kafka 4.4 rejects regular
+    /// expressions too.
     private static func unsupportedPart(of request: StreamsGroupHeartbeatRequest) -> String? {
-        if request.instanceId != nil { return "Static membership is not supported in streams groups. Remove group.instance.id." }
         if request.taskOffsets != nil { return "TaskOffsets are not supported." }
         if request.taskEndOffsets != nil { return "TaskEndOffsets are not supported." }
         if request.warmupTasks?.isEmpty == false { return "WarmupTasks are not supported." }
@@ -36,7 +36,9 @@ struct StreamsHeartbeatContents {
         if isBlank(request.memberId) { return "MemberId can't be empty." }
         if isBlank(request.groupId) { return "GroupId can't be empty." }
         if isBlank(request.rackId) { return "RackId can't be empty." }
-        if request.memberEpoch < HeartbeatContents.leaveEpoch { return "MemberEpoch must be -1 or more." }
+        if isBlank(request.instanceId) { return "InstanceId can't be empty." }
+        if request.memberEpoch < HeartbeatContents.awayEpoch { return "MemberEpoch must be -2 or more." }
+        if request.memberEpoch == HeartbeatContents.awayEpoch, request.instanceId == nil { return "InstanceId can't be null." }
         let lists = [("ActiveTasks", request.activeTasks), ("StandbyTasks", request.standbyTasks), ("WarmupTasks", request.warmupTasks)]
         guard request.memberEpoch == 0 else {
             if request.topology != nil { return "Only a join may have a Topology." }
@@ -65,6 +67,7 @@ struct StreamsHeartbeatContents {
     /// The member's info after this heartbeat.
     func applied(to former: StreamsMemberInfo?, from client: GroupClient) -> StreamsMemberInfo {
         var info = former ?? StreamsMemberInfo(processID: request.memberId)
+        if isJoin { info.instanceID = request.instanceId }
         info.clientID = client.clientID
         info.clientHost = client.host
         info.processID = request.processId ?? info.processID

@@ -59,13 +59,17 @@ package final class StreamsHeartbeats {
     ) throws(MemberRefusal) -> StreamsHeartbeatResult {
         let request = contents.request
         let settings = state.catalog.streamsSettings(of: request.groupId)
-        let former = table.live[request.groupId]?.logged.members[request.memberId]?.info
-        let info = contents.applied(to: former, from: client)
-        let growth = info.footprint(id: request.memberId) - (former?.footprint(id: request.memberId) ?? 0)
+        let predecessor = contents.isJoin ? try predecessor(of: request, session: settings.timing.sessionTimeout, decision) : nil
+        let formerID = predecessor?.id ?? request.memberId
+        let former = table.live[request.groupId]?.logged.members[formerID]?.info
+        let info = contents.applied(to: predecessor == nil ? former : nil, from: client)
+        let growth = info.footprint(id: request.memberId) - (former?.footprint(id: formerID) ?? 0)
         let group: LiveStreamsGroup
         var owned: Set<StreamsTask>? = []
         if let topology = contents.topology {
-            group = try admit(request, with: topology, growth: growth, from: client, settings, &decision)
+            group = try admit(request.groupId, with: topology, isNew: former == nil, growth: growth, from: client, settings, &decision)
+            if let predecessor { table.replace(predecessor, with: request.memberId, in: group, &decision) }
+            releaseTasks(of: request.memberId, heldIn: info.processID, in: group, &decision)
         } else {
             let member: LiveConsumer
             (group, member) = try find(request)
@@ -74,14 +78,16 @@ package final class StreamsHeartbeats {
             try checkMemory(for: growth, in: group.name, from: client)
         }
 
-        if info != former { group.log(.member(request.memberId, info), of: request.memberId, &decision) }
+        if info != former || group.logged.members[request.memberId]?.isAway == true {
+            group.log(.member(request.memberId, info), of: request.memberId, &decision)
+        }
         let session = settings.timing.sessionTimeout
         let member = group.members[request.memberId] ?? table.track(request.memberId, in: group, session: session, at: decision.now)
+        member.isStatic = info.instanceID != nil
         var causes: [RebalanceCause] = []
-        // Unlike in Kafka, a new address alone makes no new epoch. It can differ on every connection.
-        var kept = former
-        kept?.clientHost = info.clientHost
-        if kept != info { causes.append(group.cause(former == nil ? .memberJoined : .metadataChanged, of: member)) }
+        if former.map(info.needsNewTarget) ?? true {
+            causes.append(group.cause(former == nil ? .memberJoined : predecessor == nil ? .metadataChanged : .staticReplaced, of: member))
+        }
         let isNew = group.logged.epoch == 1 && former == nil
         if let cause = planner.refreshInputs(of: group, mayLag: decision.now < catchUpEnd, &decision), !isNew { causes.append(cause) }
         if !causes.isEmpty { group.raiseEpoch(causes, &decision) }
@@ -93,24 +99,52 @@ package final class StreamsHeartbeats {
 
     // MARK: - Joining
 
+    /// The static member whose place a joining member takes; nil if there is none.
+    private func predecessor(of request: StreamsGroupHeartbeatRequest, session: Duration, _ decision: GroupDecision) throws(MemberRefusal)
+        -> LiveConsumer?
+    {
+        guard let instance = request.instanceId else { return nil }
+        guard let group = table.live[request.groupId], let holder = group.member(instance: instance) else {
+            guard max(decision.featureLevel, state.image.featureLevel) < .staticStreamsMembers else { return nil }
+            throw MemberRefusal(
+                .invalidRequest,
+                "Static members of streams groups need feature level \(FeatureLevel.staticStreamsMembers). Finish the upgrade with "
+                    + "`martlet cluster upgrade --finalize`, or remove group.instance.id.")
+        }
+        // A holder that was fenced joins again with its own ids. Kafka rejects it, which is fatal to the client.
+        guard !holder.id.hasSameBytes(as: request.memberId) else { return nil }
+        guard group.members[request.memberId] == nil else { throw .unreleasedInstance }
+        if !group.logged(holder).isAway { try holder.checkTakeover(session: session, state.limits, at: decision.now) }
+        return holder
+    }
+
+    /// A member that joins from another process gives up the tasks that this process already has. It runs none yet, so it need not revoke.
+    private func releaseTasks(of id: String, heldIn process: String, in group: LiveStreamsGroup, _ decision: inout GroupDecision) {
+        guard let member = group.logged.members[id], !member.info.processID.hasSameBytes(as: process) else { return }
+        var progress = member.progress
+        progress.revoking = []
+        progress.assigned.removeAll { group.holders.has($0.item, in: process) }
+        if progress != member.progress { group.log(.progress(member: id, progress), of: id, &decision) }
+    }
+
     /// Checks a join, and opens the group if it has no members. Epoch 0 with a known member id adds no member. It says that the member has
     /// no tasks.
+    /// - Parameter isNew: whether the member needs a place of its own.
     private func admit(
-        _ request: StreamsGroupHeartbeatRequest, with topology: StreamsTopology, growth: Int, from client: GroupClient,
+        _ name: String, with topology: StreamsTopology, isNew: Bool, growth: Int, from client: GroupClient,
         _ settings: StreamsGroupSettings, _ decision: inout GroupDecision
     ) throws(MemberRefusal) -> LiveStreamsGroup {
-        let name = request.groupId
         var growth = growth
         switch state.membership(of: name) {
         case .streams(let logged):
-            guard topology.epoch < logged.topology.epoch || topology == logged.topology else {
+            guard topology.epoch < logged.topology.epoch || topology.isEquivalent(to: logged.topology) else {
                 throw MemberRefusal(
                     .invalidRequest,
                     "Topology updates are not supported, and the group has another topology. Stop the application, and run `martlet groups "
                         + "delete GROUP`. `martlet groups undo-reset GROUP --execute` then restores its offsets.")
             }
             let limit = min(settings.membersMax, state.limits.parkedMax)
-            guard logged.members.count < limit || logged.members[request.memberId] != nil else {
+            guard logged.members.count < limit || !isNew else {
                 throw MemberRefusal(.groupMaxSizeReached, "The group has reached its maximum size of \(limit) members.")
             }
         case .classic, nil:
@@ -139,9 +173,14 @@ package final class StreamsHeartbeats {
 
     /// The group may have been deleted. Kafka's GROUP_ID_NOT_FOUND is fatal; after UNKNOWN_MEMBER_ID the client joins again.
     private func find(_ request: StreamsGroupHeartbeatRequest) throws(MemberRefusal) -> (LiveStreamsGroup, LiveConsumer) {
-        guard let group = table.live[request.groupId], let member = group.members[request.memberId] else {
+        guard let group = table.live[request.groupId],
+            let member = request.instanceId.map({ group.member(instance: $0) }) ?? group.members[request.memberId]
+        else {
             let name = request.groupId.prefix(bytesMax: 1024)
             throw MemberRefusal(.unknownMemberId, "Member \(request.memberId.prefix(bytesMax: 256)) is not a member of group \(name).")
+        }
+        guard member.id.hasSameBytes(as: request.memberId) else {
+            throw MemberRefusal(.fencedInstanceId, "Another member has this instance id.")
         }
         return (group, member)
     }
@@ -149,6 +188,7 @@ package final class StreamsHeartbeats {
     private func check(_ epoch: Int32, _ owned: Set<StreamsTask>?, of member: StreamsMember, in group: StreamsMembership)
         throws(MemberRefusal)
     {
+        guard !member.isAway else { throw MemberRefusal(.fencedMemberEpoch, "The static member has left, and must join again.") }
         let foreign = owned?.subtracting(member.held)
         // The response with the current epoch may have been lost. The member then runs nothing that it was not given.
         guard epoch == member.progress.epoch || (epoch == member.progress.previousEpoch && foreign?.isEmpty == true) else {
@@ -171,6 +211,7 @@ package final class StreamsHeartbeats {
             requestShutdown(of: group, by: request.memberId.prefix(bytesMax: 256), &decision)
         }
         let (group, member) = try find(request)
+        guard request.memberEpoch != HeartbeatContents.awayEpoch else { return table.vacate(member, in: group, &decision) }
         table.remove(member, from: group, after: group.cause(.memberLeft, of: member), &decision)
     }
 
