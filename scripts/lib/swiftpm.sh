@@ -16,7 +16,7 @@ memory_bytes() {
         while IFS=: read -r _ controllers group; do
             [[ -z $controllers || ,$controllers, == *,memory,* ]] || continue
             while true; do
-                grep -shxE '[0-9]+' "$prefix/sys/fs/cgroup/$controllers$group/"memory.{max,limit_in_bytes} || true
+                grep -shxE '[0-9]+' "$prefix/sys/fs/cgroup/$controllers$group/"memory.{max,high,limit_in_bytes} || true
                 [[ $group == */* ]] || break
                 group=${group%/*}
             done

@@ -116,6 +116,7 @@ def test_a_checkout_downloads_nothing_if_the_cache_is_filled(tmp_path: Path) -> 
     [
         ("0::/", {"memory.max": "max"}, []),
         ("0::/", {"memory.max": 4 * GIB}, ["--jobs", "2"]),
+        ("0::/", {"memory.max": "max", "memory.high": 4 * GIB}, ["--jobs", "2"]),
         ("0::/", {"memory.max": GIB}, ["--jobs", "1"]),
         ("0::/user/shell", {"user/memory.max": 6 * GIB, "user/shell/memory.max": 12 * GIB}, ["--jobs", "3"]),
         ("5:cpu:/other\n4:memory:/docker/1f0c", {"memory/memory.limit_in_bytes": 8 * GIB}, ["--jobs", "4"]),

@@ -35,7 +35,8 @@ package struct ContainerLimits: Hashable, Sendable {
                 file("cpu.max").flatMap(Self.processors),
                 file("cpu.cfs_quota_us").flatMap { quota in file("cpu.cfs_period_us").flatMap { Self.processors("\(quota) \($0)") } },
             ]
-            let sizes = [file("memory.max"), file("memory.limit_in_bytes")].map { $0.flatMap(Self.bytes) }
+            // Above `memory.high`, the kernel does not kill the process, but throttles it until it stalls.
+            let sizes = [file("memory.max"), file("memory.high"), file("memory.limit_in_bytes")].map { $0.flatMap(Self.bytes) }
             processors = quotas.compactMap { $0 }.reduce(processors, min)
             memoryBytes = sizes.compactMap { $0 }.reduce(memoryBytes, min)
         }

@@ -36,6 +36,15 @@ import Testing
         #expect(limits(files) == ContainerLimits(processors: 4, memoryBytes: 1 << 30))
     }
 
+    @Test(arguments: [("max", "536870912", 512), ("1073741824", "536870912", 512), ("268435456", "max", 256)])
+    func theLowerOfTheHardLimitAndTheThrottlingLimitApplies(hard: String, throttling: String, mebibytes: Int) {
+        let files = [
+            "/proc/self/cgroup": "0::/\n", "/proc/self/mountinfo": Self.unified, "/sys/fs/cgroup/memory.max": "\(hard)\n",
+            "/sys/fs/cgroup/memory.high": "\(throttling)\n",
+        ]
+        #expect(limits(files).memoryBytes == mebibytes << 20)
+    }
+
     @Test func aContainerOfVersion1SeesItsOwnGroupWhereverItsNameSaysItIs() {
         let files = [
             "/proc/self/cgroup": "11:memory:/docker/1f0c\n4:cpu,cpuacct:/docker/1f0c\n1:name=systemd:/docker/1f0c\n0::/system.slice\n",
