@@ -77,7 +77,7 @@ package final class ClientListener: Sendable {
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .handOverSockets(to: { cores.nextLoop().adopt($0, buffers: buffers) { try acceptor.accept($0) } })
         do {
-            let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
+            let channel = try await bootstrap.listen(on: configuration.host, port: configuration.port)
             return ClientListener(channel: channel)
         } catch {
             throw ListenError(host: configuration.host, port: configuration.port, cause: error)

@@ -92,6 +92,6 @@ struct ConnectionAcceptor: Sendable {
 
     private static func name(of address: SocketAddress?) -> String {
         guard let address, let host = address.ipAddress else { return "unknown" }
-        return "\(host):\(address.port ?? 0)"
+        return "\(address.protocol == .inet6 ? "[\(host)]" : host):\(address.port ?? 0)"
     }
 }

@@ -2,6 +2,7 @@ import AdminAPI
 import Environment
 import NIOCore
 import NodeConfig
+import Platform
 import TransportSecurity
 
 /// TLS for the admin port.
@@ -16,6 +17,8 @@ struct AdminTLS: Sendable {
         let acceptor = TLSAcceptor(
             name: "the admin port", contexts: contexts, policy: options.policy, queues: HandshakeQueues(loops), patience: patience,
             environment: environment)
-        return { channel, secured in try acceptor.accept(channel) { certificate in try secured(certificate != nil) } }
+        return { channel, secured in
+            try acceptor.accept(channel, from: channel.remoteAddress?.unmapped, secured: { try secured($0 != nil) }, refused: { _ in })
+        }
     }
 }

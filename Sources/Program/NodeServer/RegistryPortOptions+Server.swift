@@ -2,6 +2,7 @@ import AdminAPI
 import Foundation
 import Gateway
 import NodeConfig
+import Platform
 
 extension RegistryPortOptions {
     /// - Parameter tls: that of its client listener, if it has one.
@@ -10,7 +11,7 @@ extension RegistryPortOptions {
         if let tls {
             configuration.secure = { loops in
                 let own = tls.moved(to: loops, as: AuditEvent.Client.registry)
-                return { channel, secured in try own.secure(channel, of: channel.remoteAddress, secured: secured) }
+                return { channel, secured in try own.secure(channel, of: channel.remoteAddress?.unmapped, secured: secured) }
             }
         } else if listener.login == nil, listen.host.isLoopbackHost {
             // On other addresses, clients use names that the node cannot know.

@@ -11,7 +11,7 @@ import Testing
 @Suite(.realTime) struct HealthTests {
     @Test func aWildcardListenerIsFoundOnThisMachine() {
         #expect(HostPort(host: "0.0.0.0", port: 1).dialled == HostPort(host: "127.0.0.1", port: 1))
-        #expect(HostPort(host: "::", port: 1).dialled == HostPort(host: "::1", port: 1))
+        #expect(HostPort(host: "::", port: 1).dialled == HostPort(host: "127.0.0.1", port: 1))
         #expect(HostPort(host: "10.0.0.1", port: 1).dialled == HostPort(host: "10.0.0.1", port: 1))
     }
 

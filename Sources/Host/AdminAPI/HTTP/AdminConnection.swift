@@ -235,6 +235,6 @@ final class AdminConnection: ChannelDuplexHandler {
 extension SocketAddress {
     fileprivate var isLoopback: Bool {
         guard let address = ipAddress else { return false }
-        return address.hasPrefix("127.") || address == "::1" || address.hasPrefix("::ffff:127.")
+        return address.hasPrefix("127.") || address == "::1"
     }
 }

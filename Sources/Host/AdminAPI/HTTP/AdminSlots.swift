@@ -1,4 +1,5 @@
 import NIOCore
+import Platform
 
 /// Tracks the open admin connections, and chooses which to evict at the limit. Confined to the admin loop.
 struct AdminSlots {
@@ -30,7 +31,7 @@ struct AdminSlots {
 
     mutating func add(_ channel: any Channel) {
         serial += 1
-        slots[ObjectIdentifier(channel)] = Slot(channel: channel, address: channel.remoteAddress?.ipAddress ?? "", serial: serial)
+        slots[ObjectIdentifier(channel)] = Slot(channel: channel, address: channel.remoteAddress?.unmapped.ipAddress ?? "", serial: serial)
     }
 
     mutating func remove(_ channel: any Channel) { heldBytes -= slots.removeValue(forKey: ObjectIdentifier(channel))?.bytes ?? 0 }

@@ -58,7 +58,7 @@ final class HTTPPort: Sendable {
                 }
             }
         do {
-            channel = try await bootstrap.bind(host: address.host, port: address.port).get()
+            channel = try await bootstrap.listen(on: address.host, port: address.port)
         } catch {
             try await threads.shutdownGracefully()
             throw ListenError(host: address.host, port: address.port, cause: error, option: address.option)
@@ -74,10 +74,11 @@ final class HTTPPort: Sendable {
         limits.maxHeaderFieldCount = router.limits.headersMax
         let pipeline = channel.pipeline.syncOperations
         let encoder = HTTPResponseEncoder()
+        let client = channel.remoteAddress?.unmapped
         try pipeline.addHandler(encoder)
         try pipeline.addHandlers([
             ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: limits)),
-            AdminConnection(router, from: channel.remoteAddress, certificate: certificate, output: pipeline.context(handler: encoder)),
+            AdminConnection(router, from: client, certificate: certificate, output: pipeline.context(handler: encoder)),
         ])
     }
 

@@ -18,8 +18,8 @@ package final class ConnectedSocket: Sendable {
         }
         guard let copy else { throw ChannelError.ioOnClosedChannel }
         number = Atomic(copy)
-        localAddress = channel.localAddress
-        remoteAddress = channel.remoteAddress
+        localAddress = channel.localAddress?.unmapped
+        remoteAddress = channel.remoteAddress?.unmapped
     }
 
     deinit { close() }

@@ -14,7 +14,7 @@ package final class PortReservation: Sendable {
     package init(host: String, option: String) throws(ListenError) {
         let reserved: (descriptor: Int32, port: UInt16)
         do {
-            reserved = try Self.reserve(try SocketAddress.makeAddressResolvingHost(host, port: 0))
+            reserved = try Self.reserve(try SocketAddress.listening(on: host, port: 0))
         } catch {
             throw ListenError(host: host, port: 0, cause: error, option: option)
         }
@@ -32,6 +32,7 @@ package final class PortReservation: Sendable {
         var bound = sockaddr_in6()
         var length = socklen_t(MemoryLayout<sockaddr_in6>.size)
         var status = setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
+        if status == 0, address.protocol == .inet6 { status = SocketAddress.allowIPv4(on: descriptor) }
         if status == 0 { status = address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } }
         if status == 0 {
             status = withUnsafeMutablePointer(to: &bound) { pointer in

@@ -95,7 +95,7 @@ package final class PeerMesh: PeerLinks {
                 }
             }
         do {
-            let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
+            let channel = try await bootstrap.listen(on: configuration.host, port: configuration.port)
             listener.withLock { $0 = channel }
         } catch {
             throw ListenError(host: configuration.host, port: configuration.port, cause: error, option: configuration.option)

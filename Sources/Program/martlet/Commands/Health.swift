@@ -55,12 +55,6 @@ struct Health: AsyncParsableCommand {
 }
 
 extension HostPort {
-    /// The address at which this machine reaches the listener. A wildcard address becomes the loopback address.
-    var dialled: HostPort {
-        switch host {
-        case "0.0.0.0": HostPort(host: "127.0.0.1", port: port)
-        case "::", "0:0:0:0:0:0:0:0": HostPort(host: "::1", port: port)
-        default: self
-        }
-    }
+    /// The address at which this machine reaches the listener. A wildcard address becomes the IPv4 loopback address, because IPv6 may be off.
+    var dialled: HostPort { isOnAllAddresses ? HostPort(host: "127.0.0.1", port: port) : self }
 }
