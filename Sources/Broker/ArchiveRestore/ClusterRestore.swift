@@ -78,9 +78,10 @@ package struct ClusterRestore: ArchiveProcedure {
         do {
             try cluster.awaitReadiness(of: target.nodes)
             if plan.changesOwner, let obstacle = pending.obstacle(in: context.store) {
-                throw ArchiveProblem(
-                    "no topic was restored: this command cannot write to the archive: \(obstacle). "
-                        + "Correct its credentials, or add --read-only for a rehearsal")
+                let remedy =
+                    obstacle.isUnavailable
+                    ? "Run it again when the store is available" : "Correct its credentials, or add --read-only for a rehearsal"
+                throw ArchiveProblem("no topic was restored: this command cannot write to the archive: \(obstacle.cause). \(remedy)")
             }
             // Until now, a client could create a topic with one of the names.
             try PlanExecutor(plan: plan, context: context).createTopics(heldBy: pending, validateOnly: true) { _ in }

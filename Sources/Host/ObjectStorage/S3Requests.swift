@@ -11,6 +11,17 @@ final class S3Requests: Sendable {
     private static let pauses: ClosedRange<Duration> = .milliseconds(100) ... .seconds(1)
     /// No attempt begins later than this, so a store that hangs gets two.
     private static let retryWindow: Duration = .seconds(45)
+    /// Google Cloud Storage and Cloudflare R2 accept one write a second to each name, and respond to more with status 429. Jitter lengthens
+    /// this pause to up to twice as long.
+    private static let writeInterval: Duration = .seconds(1)
+
+    /// One attempt of an operation.
+    struct Attempt {
+        /// Whether an earlier attempt may have taken effect.
+        let isRepeated: Bool
+        /// Set by the operation if a write has got status 429, and so has not taken effect.
+        var isWriteThrottled = false
+    }
 
     private let address: StoreAddress
     private let transport: any StoreTransport
@@ -35,18 +46,22 @@ final class S3Requests: Sendable {
     func stopRetrying() { isStopped.store(true, ordering: .relaxed) }
 
     /// Repeats an operation while it throws ``ObjectStoreError/unavailable(_:)``.
-    /// - Parameter attempt: gets true if an earlier attempt may have taken effect.
-    func retry<Value>(_ attempt: (_ isRepeated: Bool) throws(ObjectStoreError) -> Value) throws(ObjectStoreError) -> Value {
+    ///
+    /// A throttled write does not count as a failure, and is repeated for the whole window: all nodes write the same name when they start,
+    /// and before a restore, and only one of them succeeds in each second.
+    func retry<Value>(_ operation: (inout Attempt) throws(ObjectStoreError) -> Value) throws(ObjectStoreError) -> Value {
         let deadline = clock.now + Self.retryWindow
         var backoff = RetryPause(Self.pauses)
+        var attempt = Attempt(isRepeated: false)
         while true {
-            do throws(ObjectStoreError) { return try attempt(backoff.failures > 0) } catch {
-                let pause = backoff.failed()
+            do throws(ObjectStoreError) { return try operation(&attempt) } catch {
+                let pause = attempt.isWriteThrottled ? Self.writeInterval * 2 : backoff.failed()
                 guard case .unavailable = error, backoff.failures < Self.attemptsMax, clock.now < deadline,
                     !isStopped.load(ordering: .relaxed)
                 else { throw error }
                 let percent = jitter.withLock { Int.random(in: 50...100, using: &$0) }
                 sleep(pause * percent / 100)
+                attempt = Attempt(isRepeated: attempt.isRepeated || !attempt.isWriteThrottled)
             }
         }
     }

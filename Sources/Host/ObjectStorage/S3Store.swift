@@ -68,23 +68,24 @@ package final class S3Store: ObjectStore {
     // MARK: - Writing
 
     package func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        try requests.retry { isRepeated throws(ObjectStoreError) in
+        try requests.retry { attempt throws(ObjectStoreError) in
             do throws(ObjectStoreError) {
-                try upload(name, content, ifAbsent: !refusesConditions.load(ordering: .relaxed))
+                try upload(name, content, ifAbsent: !refusesConditions.load(ordering: .relaxed), &attempt)
             } catch {
                 // The response to an earlier attempt may have been lost.
-                guard error == .exists, isRepeated, try holds(name, content) else { throw error }
+                guard error == .exists, attempt.isRepeated, try holds(name, content) else { throw error }
             }
         }
     }
 
     package func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        try requests.retry { _ throws(ObjectStoreError) in try upload(name, content, ifAbsent: false) }
+        try requests.retry { attempt throws(ObjectStoreError) in try upload(name, content, ifAbsent: false, &attempt) }
     }
 
     package func remove(_ name: String) throws(ObjectStoreError) {
-        try requests.retry { _ throws(ObjectStoreError) in
+        try requests.retry { attempt throws(ObjectStoreError) in
             let response = try requests.send(.DELETE, name)
+            attempt.isWriteThrottled = response.status == 429
             if let error = response.error(address) {
                 guard error == .notFound else { throw error }
             } else if response.content.readableBytes > 0 {
@@ -94,7 +95,8 @@ package final class S3Store: ObjectStore {
     }
 
     /// Returns only if the store has confirmed the checksum, or has sent the same bytes back. Any web server can respond with status 200.
-    private func upload(_ name: String, _ content: ByteBuffer, ifAbsent: Bool) throws(ObjectStoreError) {
+    private func upload(_ name: String, _ content: ByteBuffer, ifAbsent: Bool, _ attempt: inout S3Requests.Attempt) throws(ObjectStoreError)
+    {
         let md5 = Digest.md5(content)
         let sha256 = md5 == nil || usesKMS.load(ordering: .relaxed) ? Digest.sha256(content).base64 : nil
         var headers = uploadHeaders
@@ -102,9 +104,10 @@ package final class S3Store: ObjectStore {
         if let sha256 { headers.append(("x-amz-checksum-sha256", sha256)) }
         if ifAbsent { headers.append(("if-none-match", "*")) }
         let response = try requests.send(.PUT, name, headers, content: content)
+        attempt.isWriteThrottled = response.status == 429
         if ifAbsent, response.status == 501 {
             refusesConditions.store(true, ordering: .relaxed)
-            return try upload(name, content, ifAbsent: false)
+            return try upload(name, content, ifAbsent: false, &attempt)
         }
         if let error = response.error(address) { throw error }
         if let md5, response.headers.first(name: "etag")?.lowercased().filter({ $0 != "\"" }) == md5.hex { return }

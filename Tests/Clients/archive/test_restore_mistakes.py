@@ -127,6 +127,29 @@ def test_an_emptied_prefix_is_reclaimed_only_with_consent(new_node: NewNode, sto
     assert objects(store.endpoint, "topics/t/")
 
 
+def test_a_restore_waits_for_a_store_that_limits_writes_and_does_not_blame_the_credentials(new_node: NewNode, store: FaultyStore) -> None:
+    start_owner(new_node, store, CONFIG).kill()
+    written: dict[str, float] = {}
+    throttled: list[str] = []
+
+    def limit(path: str) -> str | None:
+        """Google Cloud Storage and R2 accept one write a second to each name. Here, another writer takes every second turn."""
+        if time.monotonic() < written.get(path, 0) + 2:
+            throttled.append(path)
+            return "TooManyRequests"
+        written[path] = time.monotonic()
+        return None
+
+    node = archiving_node(new_node, store.endpoint, CONFIG)
+    store.write_fault = lambda path: "ServiceUnavailable"
+    said = restore(node, status=1)
+    assert "the object store is unavailable" in said and "credentials" not in said
+    until("no restore is pending", lambda: not problems(node))
+    store.write_fault = limit
+    restore(node)
+    assert throttled and committed(node, "readers", "t") == 1
+
+
 def test_a_restore_that_cannot_succeed_changes_nothing(new_node: NewNode, store: FaultyStore) -> None:
     lost = start_owner(new_node, store, {**CONFIG, **SECURED})
     lost.martlet("acls", "add", "alice", "--producer", "--topic", "t")

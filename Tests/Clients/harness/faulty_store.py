@@ -53,6 +53,8 @@ class FaultyStore:
         """If set, writes get AccessDenied, unless they come from Amazon's library."""
         self.reader_key: str | None = None
         """Writes with this access key get AccessDenied."""
+        self.write_fault: Callable[[str], str | None] = lambda path: None
+        """Gets the path of each write, and may return one of ERRORS."""
         self.unlisted: str | None = None
         """Listings leave out the names with this text."""
         self.unlistable: str | None = None
@@ -97,6 +99,8 @@ class FaultyStore:
                 fault = "AccessDenied"
             if self.reader_key and request.command != "GET" and f"Credential={self.reader_key}/" in request.headers["Authorization"]:
                 fault = "AccessDenied"
+            if request.command != "GET":
+                fault = self.write_fault(request.path) or fault
             if self.unlistable and request.path.endswith(self.unlistable):
                 fault = "AccessDenied"
             status, content = self._answer(request, sent, fault)

@@ -112,6 +112,29 @@ struct S3StoreTests {
         #expect(script.requests.count == 15 && script.pauses.count == 10)
     }
 
+    @Test(arguments: [HTTPMethod.PUT, .DELETE])
+    func aThrottledWriteWaitsForItsTurnAmongManyWriters(method: HTTPMethod) throws {
+        let script = ScriptedStore { _, number in
+            number < 20 ? StoreResponse(429, code: "SlowDown") : method == .PUT ? Self.stored : StoreResponse(204)
+        }
+        let store = try script.open()
+        if method == .PUT { try store.replace("a", abc) } else { try store.remove("a") }
+        #expect(script.pauses.count == 20 && script.pauses.allSatisfy { (1000...2000).contains($0.milliseconds) })
+    }
+
+    @Test func aWriteThatIsAlwaysThrottledFailsAfterTheRetryWindow() throws {
+        let script = ScriptedStore { _, _ in StoreResponse(429, code: "SlowDown") }
+        #expect(throws: ObjectStoreError.unavailable("status 429, SlowDown")) { try script.open().create("a", abc) }
+        #expect((45_000...47_000).contains((script.now - .origin).milliseconds))
+    }
+
+    @Test func aThrottledCreateDoesNotTakeAnExistingObjectForItsOwn() throws {
+        let store = try ScriptedStore { request, number in
+            number == 0 ? StoreResponse(429, code: "SlowDown") : request.method == .PUT ? StoreResponse(412) : StoreResponse(200, "abc")
+        }.open()
+        #expect(throws: ObjectStoreError.exists) { try store.create("a", abc) }
+    }
+
     @Test func retriesEndAndRejectionsAreNotRetried() throws {
         let busy = ScriptedStore { _, _ in StoreResponse(503, code: "SlowDown") }
         #expect(throws: ObjectStoreError.unavailable("status 503, SlowDown")) { try busy.open().read("a") }

@@ -29,10 +29,10 @@ final class RestoreWatch: CoreService {
         hasMetadataChanged = false
         guard let restore, let due, now >= due else { return due }
         self.due = nil
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> String? in
-            guard let store = environment.archive else { return "it has no `archive` setting" }
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> PendingRestore.Obstacle? in
+            guard let store = environment.archive else { return PendingRestore.Obstacle("it has no `archive` setting") }
             return restore.obstacle(in: store)
-        } done: { [weak self] (obstacle: String?) in
+        } done: { [weak self] (obstacle: PendingRestore.Obstacle?) in
             guard let self, self.restore == restore else { return }
             report(isPending: true, obstacle: obstacle)
             if obstacle != nil { self.due = context.environment.clock.now + Self.retryPause }
@@ -41,12 +41,14 @@ final class RestoreWatch: CoreService {
         return nil
     }
 
-    private func report(isPending: Bool, obstacle: String?) {
+    private func report(isPending: Bool, obstacle: PendingRestore.Obstacle?) {
         // The obstacle comes first, so that the restore never sees the report without it.
         let unusable = obstacle.map {
             NodeProblem(
-                .archiveMisplaced, "it cannot use the archive that is being restored: \($0)",
-                remedy: "correct the node's archive settings or credentials, and run `martlet archive restore` again")
+                .archiveMisplaced, "it cannot use the archive that is being restored: \($0.cause)",
+                remedy: $0.isUnavailable
+                    ? "check that the node can reach the object store, and run `martlet archive restore` again"
+                    : "correct the node's archive settings or credentials, and run `martlet archive restore` again")
         }
         context.problems.set("restored archive", unusable)
         let pending = NodeProblem(

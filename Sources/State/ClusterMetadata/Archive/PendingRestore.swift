@@ -46,17 +46,33 @@ package struct PendingRestore: Equatable, Sendable, CustomStringConvertible {
         return TopicConfigs.archiveOrigin.value(in: topic.configs).hasSuffix(":restore=\(id)")
     }
 
+    /// Why a node or the command cannot use the archive.
+    package struct Obstacle: Sendable {
+        package let cause: String
+        /// Whether the store is unreachable or overloaded. The settings and the credentials may then be correct.
+        package let isUnavailable: Bool
+
+        package init(_ cause: String, isUnavailable: Bool = false) {
+            self.cause = cause
+            self.isUnavailable = isUnavailable
+        }
+    }
+
     /// Checks that a node sees the archive that the command sees, and may use it. Blocks.
     /// - Returns: nil if it does.
-    package func obstacle(in store: any ObjectStore) -> String? {
+    package func obstacle(in store: any ObjectStore) -> Obstacle? {
         do {
             let hasObjects = try store.anyName("topics/") != nil
             let isSame = archiveID.isEmpty ? hasObjects : try ArchiveOwner.read(in: store)?.archiveID == archiveID
-            guard isSame else { return "its endpoint, bucket and prefix do not hold that archive" }
+            guard isSame else { return Obstacle("its endpoint, bucket and prefix do not hold that archive") }
             if !isReadOnly { try store.createReadme() }
             return nil
         } catch {
-            return error as? ObjectStoreError == .exists ? nil : "\(error)"
+            switch error as? ObjectStoreError {
+            case .exists?: return nil
+            case .unavailable?: return Obstacle("\(error)", isUnavailable: true)
+            default: return Obstacle("\(error)")
+            }
         }
     }
 }
