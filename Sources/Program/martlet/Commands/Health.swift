@@ -55,6 +55,6 @@ struct Health: AsyncParsableCommand {
 }
 
 extension HostPort {
-    /// The address at which this machine reaches the listener. A wildcard address becomes the IPv4 loopback address, because IPv6 may be off.
+    /// The address at which this machine reaches the listener. A wildcard address becomes 127.0.0.1, because IPv6 may be off.
     var dialled: HostPort { isOnAllAddresses ? HostPort(host: "127.0.0.1", port: port) : self }
 }
