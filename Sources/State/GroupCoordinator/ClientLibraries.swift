@@ -22,7 +22,8 @@ package struct ClientTraits: OptionSet, Sendable {
     package static var membersFollowCoordinator: Self { Self(rawValue: 1 << 3) }
     /// Members find a new coordinator within their session timeout, so their group need not wait longer (``ReconnectionWait``).
     package static var reconnectsPromptly: Self { Self(rawValue: 1 << 4) }
-    /// Other calls are retried on the new coordinator or leader, so they need no relay either.
+    /// Other calls are retried on the new coordinator or leader, so they need no relay either. The admin client of kafka-python keeps a
+    /// coordinator for its whole life, and that of aiokafka repeats no request.
     package static var retriesElsewhere: Self { Self(rawValue: 1 << 5) }
     /// Metadata omits an unresponsive node sooner than Kafka does. librdkafka would discard that broker but keep it in its cache of
     /// coordinators, and transactional producers and admin clients would hang (confluentinc/librdkafka#5511).
@@ -62,12 +63,14 @@ extension ClientTraits {
 
     private static var following: Self { [.membersFollowCoordinator, .reconnectsPromptly] }
     private static var held: Self { [.toleratesHeldHeartbeats, .toleratesHeldStaticHeartbeats] }
-    private static var notLibrdkafka: Self { [.retriesElsewhere, .toleratesEarlyUnlisting, .neverHalfCloses, .toleratesOneBroker] }
+    private static var notLibrdkafka: Self { [.toleratesEarlyUnlisting, .neverHalfCloses, .toleratesOneBroker] }
 
     /// A client has the traits of all rows that match. `test_heartbeats.py` tests the held heartbeats with the real libraries.
     private static let table: [Row] = [
         // Java's tools retry every listed node until their timeout, and join the nodes' lists without removing duplicates.
-        Row(names: ["apache-kafka-java"], traits: [following, notLibrdkafka, .toleratesShortIntervals, .skipsStoppedNodes]),
+        Row(
+            names: ["apache-kafka-java"],
+            traits: [following, notLibrdkafka, .retriesElsewhere, .toleratesShortIntervals, .skipsStoppedNodes]),
         // Java awaits the heartbeat response if it closes without leaving, as static members and Kafka Streams do.
         Row(names: ["apache-kafka-java"], exceptClientID: "*-StreamThread-*", since: [2, 6, 1], traits: .toleratesHeldHeartbeats),
         // librdkafka's members follow their coordinator, although its other calls do not. It cannot list transactions.
@@ -78,10 +81,11 @@ extension ClientTraits {
         Row(names: ["librdkafka", "confluent-kafka-python"], since: [2, 0, 2], traits: held),
         // From 2.15 on, librdkafka discards all brokers when each has lost its connection.
         Row(names: ["*rdkafka", "confluent-kafka-*"], before: [2, 15], traits: .toleratesOneBroker),
-        // These refresh their coordinator after any error. `kgo` is franz-go, which may send its name only on its first connection.
+        // Their members refresh the coordinator after any error. `kgo` is franz-go, which may send its name only on its first connection.
         Row(
             names: ["kgo", "kafka-python", "aiokafka"], clientIDs: ["kgo", "kafka-python-*", "aiokafka-*"],
             traits: [following, notLibrdkafka, .toleratesDuplicateListings, .dropsStaleCommits]),
+        Row(names: ["kgo"], clientIDs: ["kgo"], traits: .retriesElsewhere),
         // Older versions of the Python libraries are not tested with held heartbeats.
         Row(names: ["kafka-python"], since: [3, 0, 12], traits: held),
         Row(clientIDs: ["aiokafka-*"], since: [0, 14, 0], traits: held),
@@ -95,7 +99,8 @@ extension ClientTraits {
         Row(
             names: ["martlet*"],
             traits: [
-                following, notLibrdkafka, .toleratesShortIntervals, .toleratesDuplicateListings, .knowsMartletAdmin, .dropsStaleCommits,
+                following, notLibrdkafka, .retriesElsewhere, .toleratesShortIntervals, .toleratesDuplicateListings, .knowsMartletAdmin,
+                .dropsStaleCommits,
             ]),
         Row(names: ["martlet-mirror"], clientIDs: ["martlet-mirror*"], traits: .copiesLeaderEpochs),
     ]

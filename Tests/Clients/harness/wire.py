@@ -8,7 +8,7 @@ import time
 from harness.waiting import DEADLINE
 
 REQUEST_TIMED_OUT, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, TOPIC_ALREADY_EXISTS, NOT_CONTROLLER = 7, 14, 15, 16, 36, 41
-OBSERVER = "kafka-python-wire"
+OBSERVER = "kgo"
 """The client id of a known library gets a node's own view: no request is relayed, and an unresponsive node is omitted early."""
 
 

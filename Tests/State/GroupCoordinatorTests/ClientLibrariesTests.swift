@@ -23,6 +23,12 @@ import Testing
         }
     }
 
+    @Test(arguments: ["kafka-python-3.0.12", "aiokafka-0.14.0", "sarama", "kafkajs", "app@host (github.com/segmentio/kafka-go)"])
+    func aLibraryThatIsNotKnownToRetryItsAdminCallsKeepsTheRelay(clientID: String) {
+        let traits = ClientTraits(software: nil, clientID: clientID)
+        #expect(!traits.isEmpty && !traits.contains(.retriesElsewhere))
+    }
+
     @Test func heartbeatsAreHeldFromTheOldestTestedVersion() {
         #expect(traits("librdkafka", "2.0.2-RC1").contains([.toleratesHeldHeartbeats, .toleratesHeldStaticHeartbeats]))
         #expect(!traits("librdkafka", "1.9.2").contains(.toleratesHeldHeartbeats))

@@ -7,7 +7,8 @@ import KafkaProtocol
 /// A former leader does the same with ListOffsets. Confined to its core.
 ///
 /// The classic members of Sarama, kafka-go, KafkaJS and ruby-kafka would give up their partitions. librdkafka's admin client keeps a
-/// coordinator for as long as it can connect to it, and crashes if OffsetFetch fails (confluentinc/librdkafka#5040).
+/// coordinator for as long as it can connect to it, and crashes if OffsetFetch fails (confluentinc/librdkafka#5040). kafka-python's
+/// admin client keeps the coordinators of groups and of transactions for its whole life.
 ///
 /// This node's own coordinator gets each request first. ``CoordinatorRetries`` passes on those that miss it, in their order, and a
 /// ``ForwardingSession`` keeps that order from there.
@@ -51,7 +52,8 @@ final class CoordinatorRelay {
         case .joinGroup, .syncGroup, .heartbeat: hasMembers || !connection.traits.contains(.membersFollowCoordinator)
         case .leaveGroup: hasMembers
         case .offsetCommit, .offsetFetch: hasMembers || isAdmin
-        case .describeGroups, .consumerGroupDescribe, .deleteGroups, .offsetDelete, .listOffsets: !hasMembers && isAdmin
+        case .describeGroups, .consumerGroupDescribe, .deleteGroups, .offsetDelete, .describeTransactions, .listOffsets:
+            !hasMembers && isAdmin
         default: false
         }
     }
