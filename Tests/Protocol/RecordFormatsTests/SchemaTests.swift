@@ -110,6 +110,13 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         #expect(text.contains("edition = \"\(edition)\"") && text.contains("LEGACY_NO_EXPLICIT_LIMITS") == !limits.isEmpty)
     }
 
+    @Test func theJSONNameOfAnEnumValueSurvivesItsDescriptor() throws {
+        let value = "A=0 [(pb.enumvalue.json).string='custom'];"
+        let text = "edition='2026'; import 'google/protobuf/json_enumvalue_options.proto'; message M { E e=1; } enum E { \(value) }"
+        #expect(
+            try ParsedSchema(type: .protobuf, text: parsed(.protobuf, text).text(format: "serialized")).canonicalText.contains("custom"))
+    }
+
     @Test(arguments: ["inf", "-inf", "infinity", "-infinity", "nan", "-nan"]) func anOptionMayBeASpecialNumber(number: String) throws {
         let declaration = "import 'google/protobuf/descriptor.proto'; extend google.protobuf.MessageOptions { float limit=50001; }"
         let schema = try parsed(.protobuf, message("option (limit)=\(number);") + declaration)
@@ -122,6 +129,8 @@ let samples: [(type: SchemaType, text: String, json: String)] = [
         let tree = "{\(draft),\(anchor),'items':{'\(keyword)':'\(target)'}}"
         #expect(try parsed(.json, tree, ["other.json": tree]).unsupportedPart == nil)
         #expect(try parsed(.json, "{\(draft),'$ref':'tree.json'}", ["tree.json": tree]).unsupportedPart == nil)
+        let siblings = "{\(draft),'properties':{'a':{'$ref':'tree.json'},'b':{'$ref':'list.json'}}}"
+        #expect(try parsed(.json, siblings, ["tree.json": tree, "list.json": tree]).unsupportedPart == nil)
         let extended = try parsed(.json, "{\(draft),\(anchor),'$ref':'tree.json'}", ["tree.json": tree])
         #expect(extended.unsupportedPart?.description.contains(keyword) == true)
     }

@@ -88,12 +88,15 @@ struct JSONSchemaDocuments {
         return isRecursive ? (value["$recursiveAnchor"]?.boolean == true ? "" : nil) : value["$dynamicAnchor"]?.string
     }
 
-    /// Whether a dynamic reference can mean another place than its static target. The outermost base with the anchor wins, so an anchor
-    /// of the schema itself is never overridden.
-    func isOverridden(_ target: Int, by reference: String, isRecursive: Bool) throws -> Bool {
+    /// The other bases that declare the anchor of a dynamic reference, and so override its static target if it is reached through them. The
+    /// outermost base with the anchor wins, so an anchor of the schema itself is never overridden.
+    func rivals(of target: Int, by reference: String, isRecursive: Bool) throws -> Set<Int> {
         try budget.charge((places[target].value.members?.count ?? 0) / 8)
-        guard places[target].base.place != 0, let name = dynamicAnchor(at: target, isRecursive: isRecursive) else { return false }
-        return try Self.split(reference).fragment == name && dynamicAnchors[name, default: []].count > 1
+        guard places[target].base.place != 0, let name = dynamicAnchor(at: target, isRecursive: isRecursive),
+            try Self.split(reference).fragment == name
+        else { return [] }
+        try budget.charge(dynamicAnchors[name, default: []].count / 8)
+        return dynamicAnchors[name, default: []].subtracting([places[target].base.place])
     }
 
     private static func split(_ reference: String) throws -> (path: String, fragment: String) {

@@ -15,6 +15,10 @@ final class JSONSchemaParser {
     private var nodesByPlace: [Int: Int] = [:]
     private var patterns: [String: SchemaPattern] = [:]
     private var open: [Int] = []
+    /// For each place, those that apply it as a subschema or refer to it.
+    private var referrers: [Int: [Int]] = [:]
+    /// The dynamic references whose anchor is also declared by other bases.
+    private var contested: [(place: Int, keyword: String, rivals: Set<Int>)] = []
     /// The place of the subschema that is being parsed.
     private var current = 0
 
@@ -36,11 +40,27 @@ final class JSONSchemaParser {
             parser.schema.nodes[index] = node
         }
         for index in parser.schema.nodes.indices { try parser.simplifyUnevaluatedProperties(of: index) }
+        try parser.checkDynamicReferences()
         return parser.schema
+    }
+
+    private func checkDynamicReferences() throws {
+        for reference in contested where schema.unsupportedPart == nil {
+            var seen: Set<Int> = [reference.place]
+            var open = [reference.place]
+            while let place = open.popLast() {
+                try budget.charge(1 + (referrers[place]?.count ?? 0) / 8)
+                open += referrers[place, default: []].filter { seen.insert($0).inserted }
+            }
+            guard seen.contains(where: { reference.rivals.contains(documents.places[$0].base.place) }) else { continue }
+            current = reference.place
+            noteUnsupported("\(reference.keyword) is not supported if another schema overrides its target. Use $ref")
+        }
     }
 
     /// The index that a subschema has, or will have once it is parsed.
     private func node(at place: Int) throws -> Int {
+        if place != current { referrers[place, default: []].append(current) }
         if let index = nodesByPlace[place] { return index }
         try budget.charge(20)
         nodesByPlace[place] = schema.nodes.count
@@ -131,9 +151,9 @@ final class JSONSchemaParser {
             guard let reference = try read(keyword, "a string", \.string) else { continue }
             if let target = try documents.target(of: reference, from: current) {
                 result.allOf.append(try node(at: target))
-                if keyword != "$ref", try documents.isOverridden(target, by: reference, isRecursive: keyword == "$recursiveRef") {
-                    noteUnsupported("\(keyword) is not supported if another schema overrides its target. Use $ref")
-                }
+                let rivals =
+                    keyword == "$ref" ? [] : try documents.rivals(of: target, by: reference, isRecursive: keyword == "$recursiveRef")
+                if !rivals.isEmpty { contested.append((current, keyword, rivals)) }
                 continue
             }
             result.assertions.outsideReference = reference

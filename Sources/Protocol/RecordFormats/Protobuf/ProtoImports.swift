@@ -175,6 +175,10 @@ enum ProtoImports {
         optional StripEnumPrefix strip_enum_prefix = 3; message OptimizeModeFeature { enum OptimizeMode { OPTIMIZE_MODE_UNSPECIFIED = 0;
         SPEED = 1; CODE_SIZE = 2; } } optional OptimizeModeFeature.OptimizeMode optimize_mode = 4; }
         """,
+        "google/protobuf/json_enumvalue_options.proto": """
+        syntax = "proto2"; package pb.enumvalue; message JsonEnumValueOptions { optional string string = 1; }
+        extend google.protobuf.EnumValueOptions { optional JsonEnumValueOptions json = 998; }
+        """,
         "google/type/calendar_period.proto": """
         syntax = "proto3"; package google.type; enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2; FORTNIGHT = 3;
         MONTH = 4; QUARTER = 5; HALF = 6; YEAR = 7; }
