@@ -130,6 +130,8 @@ struct StaticStreamsMemberTests {
         a.stop(shutsDown: true)
         #expect(b.beat() == .none && b.statuses == [.shutdownApplication])
         b.stop()
+        // The response to the first request was lost.
+        a.stop(shutsDown: true)
         let successor = member("a2")
         #expect(successor.beat() == .none && successor.statuses.isEmpty)
     }

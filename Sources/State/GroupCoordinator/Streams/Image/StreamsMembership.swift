@@ -161,8 +161,11 @@ package struct StreamsMembership: Equatable, Sendable {
 
     /// Static members that restart within their sessions never leave the group empty. They must not be told to shut down again.
     private mutating func endShutdownIfStopped() {
-        if awayCount == members.count { shutdownRequester = nil }
+        if hasStopped { shutdownRequester = nil }
     }
+
+    /// Whether every member is a static one that is away.
+    var hasStopped: Bool { awayCount == members.count }
 
     private mutating func storeTasks(of member: StreamsMember) {
         var tasks = Set(member.held.filter { !$0.isStandby && topology.subtopology(of: $0)?.changelogs.isEmpty == false })

@@ -216,6 +216,8 @@ package final class StreamsHeartbeats {
     }
 
     private func requestShutdown(of group: LiveStreamsGroup, by member: String, _ decision: inout GroupDecision) {
+        // If all members have stopped, the request would only reach the restarted application.
+        guard !group.logged.hasStopped else { return }
         if group.logged.shutdownRequester == nil { group.log(.shutdown(member: member), &decision) }
     }
 }
