@@ -12,7 +12,8 @@ import Synchronization
 /// longer only if the cluster has just started and must first rule out that it is a copy.
 struct FinalFlush {
     private static let pollInterval: Duration = .milliseconds(50)
-    private static let announcementTimeMax: Duration = .seconds(1)
+    /// Long enough for a retry in a store that accepts one write a second to a name.
+    private static let announcementTimeMax: Duration = .seconds(3)
     /// How long a flush may last if it has to wait for that. Supervisors usually kill a node 30 s after the signal.
     private static let extendedTimeMax: Duration = .seconds(25)
 

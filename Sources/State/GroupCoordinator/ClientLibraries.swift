@@ -44,6 +44,8 @@ package struct ClientTraits: OptionSet, Sendable {
     package static var dropsStaleCommits: Self { Self(rawValue: 1 << 13) }
     /// A single-address listener hides no election from the client, as it does from consumers.
     package static var copiesLeaderEpochs: Self { Self(rawValue: 1 << 14) }
+    /// Members repeat an OffsetFetch on the new coordinator. librdkafka's do not, so they get another error, which they retry.
+    package static var retriesOffsetFetch: Self { Self(rawValue: 1 << 15) }
 }
 
 extension ClientTraits {
@@ -63,7 +65,7 @@ extension ClientTraits {
 
     private static var following: Self { [.membersFollowCoordinator, .reconnectsPromptly] }
     private static var held: Self { [.toleratesHeldHeartbeats, .toleratesHeldStaticHeartbeats] }
-    private static var notLibrdkafka: Self { [.toleratesEarlyUnlisting, .neverHalfCloses, .toleratesOneBroker] }
+    private static var notLibrdkafka: Self { [.retriesOffsetFetch, .toleratesEarlyUnlisting, .neverHalfCloses, .toleratesOneBroker] }
 
     /// A client has the traits of all rows that match. `test_heartbeats.py` tests the held heartbeats with the real libraries.
     private static let table: [Row] = [

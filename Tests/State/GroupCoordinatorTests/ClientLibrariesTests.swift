@@ -26,7 +26,7 @@ import Testing
     @Test(arguments: ["kafka-python-3.0.12", "aiokafka-0.14.0", "sarama", "kafkajs", "app@host (github.com/segmentio/kafka-go)"])
     func aLibraryThatIsNotKnownToRetryItsAdminCallsKeepsTheRelay(clientID: String) {
         let traits = ClientTraits(software: nil, clientID: clientID)
-        #expect(!traits.isEmpty && !traits.contains(.retriesElsewhere))
+        #expect(traits.contains(.retriesOffsetFetch) && !traits.contains(.retriesElsewhere))
     }
 
     @Test func heartbeatsAreHeldFromTheOldestTestedVersion() {

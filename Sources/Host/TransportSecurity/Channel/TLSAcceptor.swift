@@ -29,14 +29,10 @@ public final class TLSAcceptor: Sendable {
     }
 
     /// Adds TLS to a newly accepted channel. Call it on the channel's loop.
-    /// - Parameter secured: called on the loop when the handshake is done, with the peer's certificate if it has shown one; adds the
-    ///   handlers that serve the connection, or refuses it by throwing.
-    public func accept(_ channel: any Channel, secured: @escaping (CertificateDetails?) throws -> Void) throws {
-        try accept(channel, from: channel.remoteAddress, secured: secured, refused: { _ in })
-    }
-
     /// - Parameters:
     ///   - remote: the client's address, for the log. Behind a proxy it differs from the channel's.
+    ///   - secured: called on the loop when the handshake is done, with the peer's certificate if it has shown one; adds the handlers that
+    ///     serve the connection, or refuses it by throwing.
     ///   - refused: gets the cause of a failed handshake, unless the peer has only disconnected.
     package func accept(
         _ channel: any Channel, from remote: SocketAddress?, secured: @escaping (CertificateDetails?) throws -> Void,

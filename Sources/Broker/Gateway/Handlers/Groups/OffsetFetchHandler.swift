@@ -105,7 +105,7 @@ struct OffsetFetchHandler: RequestHandler, Unaudited {
     private static func code(for error: CoordinatorError, of group: String, _ request: Request) -> ErrorCode {
         let code = ErrorCode(error, to: request.apiKey)
         guard code == .notCoordinator || code == .coordinatorNotAvailable, !request.connection.isForwarded,
-            let session = request.connection.groupSession, !session.client.traits.contains(.retriesElsewhere),
+            let session = request.connection.groupSession, !session.client.traits.contains(.retriesOffsetFetch),
             request.receivedAt < session.lastMemberRequest + memberSilenceMax,
             session.members.contains(where: { $0.group.hasSameBytes(as: group) })
         else { return code }
@@ -183,12 +183,14 @@ struct OffsetFetchHandler: RequestHandler, Unaudited {
         }
     }
 
-    /// v0 and v1 have no group-level error, so each partition gets one.
+    /// v0 and v1 have no group-level error, so each partition gets one. aiokafka sends v3, but reads only the partitions' errors. Without
+    /// them it would conclude from a coordinator change that the group has no offsets, and reset its positions.
     private static func failure(_ group: RequestedGroup, _ code: ErrorCode, _ version: Int16) -> Group {
         .with {
             $0.groupId = group.groupId
             $0.errorCode = code
-            guard version < 2 else { return }
+            let isTransient = code == .notCoordinator || code == .coordinatorLoadInProgress || code == .coordinatorNotAvailable
+            guard version < 2 || (version < 4 && isTransient) else { return }
             $0.topics = (group.topics ?? []).map { topic in
                 .with {
                     $0.name = topic.name
