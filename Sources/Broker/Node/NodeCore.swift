@@ -54,6 +54,7 @@ package final class NodeCore: CoreBody {
         salvageCollector = SalvageCollector(context, node: node)
         let metadata = isHome ? MetadataHost(context, node: node, opener: opener, featureServices: featureServices) : nil
         let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
+        let addresses = isHome ? PeerAddressUpdater(node) : nil
         let heartbeats = isHome ? PeerHeartbeats(context, node: node) : nil
         historyExchange = heartbeats.map { HistoryExchange(context, node: node, heartbeats: $0) }
         brokenLinks = heartbeats.map { BrokenLinkWatch(context, node: node, heartbeats: $0) }
@@ -75,7 +76,7 @@ package final class NodeCore: CoreBody {
         // Turns and metadata changes reach the services in this order.
         services = CoreServiceList([
             // Before replication, which then handles their proposals and checkpoints in the same turn.
-            isHome ? PeerAddressUpdater(node) : nil,
+            addresses,
             isHome ? SecurityLog(node) : nil,
             LeaderRankUpdater(context),
             ThrottleUpdater(context, throttled: node.shares.throttled),
@@ -108,7 +109,7 @@ package final class NodeCore: CoreBody {
             steering,
             isHome ? ConditionWatch(context) : nil,
             isHome ? Balancer(context) : nil,
-            isHome ? JoinGuide(context) : nil,
+            addresses.map { JoinGuide(context, addresses: $0) },
 
             ResponseStep(context.gateway),
 

@@ -1,16 +1,16 @@
 """Nodes that start at other peer addresses than their registered ones, in a cluster whose nodes list only the first in `peers`."""
 
-import signal
 import subprocess
 from collections.abc import Callable
 
 import pytest
 
+from harness import health
 from harness.cluster import Cluster
 from harness.node import Node, free_ports
-from harness.waiting import DEADLINE
+from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.sleeps(seconds=15)
+pytestmark = pytest.mark.sleeps(seconds=25)
 
 NewCluster = Callable[..., Cluster]
 DISTRUST = "It may be a copy, so it does not dial the registered addresses"
@@ -36,17 +36,35 @@ def values(node: Node) -> list[str]:
     return [line for line in node.martlet("consume", "orders").splitlines() if " " not in line]
 
 
-def test_a_snapshot_at_other_addresses_never_connects_to_the_original(new_cluster: NewCluster) -> None:
-    original, drill = grown_cluster(new_cluster), new_cluster(start=False)
-    list_only_the_first(drill)
+def snapshot(original: Cluster, copies: list[Node]) -> None:
     for node in original.nodes:
         original.pause(node)
-    for node, copy in zip(original.nodes, drill.nodes, strict=True):
+    for node, copy in zip(original.nodes, copies, strict=False):
         subprocess.run(["cp", "-a", node.directory / "data", copy.directory], check=True, timeout=DEADLINE)
         # A snapshot of a volume keeps the identity of its files.
         (copy.directory / "data/fingerprint").unlink()
     for node in original.nodes:
-        node.process.send_signal(signal.SIGCONT)
+        original.resume(node)
+
+
+def test_a_recovery_from_one_backup_at_other_addresses_retires_no_node_of_the_original(new_cluster: NewCluster) -> None:
+    original, drill = grown_cluster(new_cluster), new_cluster(start=False)
+    list_only_the_first(drill)
+    snapshot(original, drill.nodes[:1])
+    for copy in drill.nodes:
+        copy.launch()
+    until("the drill recovers", lambda: health.run(drill.nodes[0], "cluster", "recover", "--execute").returncode == 0, pause=0.5)
+    drill.start()
+    drill.nodes[2].martlet("produce", "orders", "--value", "drill")
+    original.nodes[2].martlet("produce", "orders", "--value", "real")
+    assert [values(node) for node in original.nodes] == [["first", "real"]] * 3
+    assert [values(node) for node in drill.nodes] == [["first", "drill"]] * 3
+
+
+def test_a_snapshot_at_other_addresses_never_connects_to_the_original(new_cluster: NewCluster) -> None:
+    original, drill = grown_cluster(new_cluster), new_cluster(start=False)
+    list_only_the_first(drill)
+    snapshot(original, drill.nodes)
 
     # While the third copy is missing, its registered address is the original's.
     for _ in range(2):

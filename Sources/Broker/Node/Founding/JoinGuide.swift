@@ -11,9 +11,13 @@ final class JoinGuide: CoreService {
     private static let interval: Duration = .seconds(1)
 
     private let context: CoreContext
+    private let addresses: PeerAddressUpdater
     private var next = Instant.origin
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext, addresses: PeerAddressUpdater) {
+        self.context = context
+        self.addresses = addresses
+    }
 
     /// The heartbeats between the nodes cause enough turns.
     func turn(at now: Instant) -> Instant? {
@@ -22,9 +26,7 @@ final class JoinGuide: CoreService {
         let image = context.gateway.metadata
         let newcomers = context.acquaintances.filter { image.voter(on: $0.node) != $0 }
         guard !newcomers.isEmpty else { return nil }
-        let members = image.nodesInOrder.compactMap { node in
-            node.endpoint(listener: Endpoint.peers).map { MemberAddress(node: node.id, endpoint: $0) }
-        }
+        let members = addresses.members
         guard !members.isEmpty else { return nil }
         for peer in newcomers { context.peerClient.notify(peer.node, of: MemberAddresses(members: members)) }
         return nil

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import PeerCalls
 import Replication
 
 /// Passes the registered addresses of the other nodes, and the cluster's feature level, to the peer network. Runs on the home core.
@@ -9,11 +10,15 @@ final class PeerAddressUpdater: CoreService {
     private static let bytesMax = 1 << 20
 
     private let node: Node
+    private let own: Endpoint?
     private var former: FormerAddresses
+    /// The registered addresses of the other nodes that may be dialled.
+    private var usable: [NodeID: Endpoint] = [:]
 
     init(_ node: Node) {
         self.node = node
         let own = node.configuration.endpoints.first { $0.listener == Endpoint.peers }
+        self.own = own
         former = FormerAddresses(
             node: node.configuration.id, own: own, configured: node.configuration.peers, text: own == nil ? "" : Self.read(node.environment)
         )
@@ -27,10 +32,20 @@ final class PeerAddressUpdater: CoreService {
         passAddresses(of: image, to: node.peers.learn)
     }
 
+    /// The addresses that a new node may dial, sorted.
+    var members: [MemberAddress] {
+        var all = usable
+        all[node.configuration.id] = own
+        return all.sorted { $0.key < $1.key }.map { MemberAddress(node: $0.key, endpoint: $0.value) }
+    }
+
     private func passAddresses(of image: MetadataImage, to learn: (NodeID, _ host: String, _ port: Int) -> Void) {
         let before = former
-        let usable = former.review(image.nodes.compactMapValues { $0.endpoint(listener: Endpoint.peers) })
+        let reviewed = former.review(image.nodes.compactMapValues { $0.endpoint(listener: Endpoint.peers) })
         if former != before { save(isFirst: before.text.isEmpty) }
+        // A recovery has replaced these disks. If it was a drill, they are still running, and must not hear that they are retired.
+        let retired = node.history.ledger.current.retired
+        usable = reviewed.filter { other, _ in image.voter(on: other).map(retired.contains) != true }
         for (other, endpoint) in usable.sorted(by: { $0.key < $1.key }) { learn(other, endpoint.host, Int(endpoint.port)) }
     }
 
