@@ -1,5 +1,5 @@
 public import Environment
-public import NIOCore
+package import NIOCore
 import NIOSSL
 
 /// Server-side TLS for accepted connections. Queues handshakes, uses the newest certificates, and logs failures.
