@@ -67,8 +67,8 @@ public final class TLSPeers: Sendable {
         return certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
     }
 
-    /// Changes when a new connection may have another outcome.
-    package var generation: Int { contexts.generation }
+    /// Changes when a new connection may have another outcome: after a reload, and when the certificate's path expires.
+    package var generation: Int { contexts.generation * 2 + (contexts.ends.contains { $0.end < TLSTrial.now } ? 1 : 0) }
 
     /// Tries a handshake with a node, and closes the channel. Call it on the loop of a connected channel.
     ///

@@ -60,10 +60,8 @@ public final class TLSContexts: Sendable {
     /// What the node's own certificate says.
     public var ownCertificate: CertificateDetails { loaded.material.chainDetails[0] }
 
-    /// Changes when the contexts or the revocation lists are replaced, and when the certificate's path expires.
-    package var generation: Int {
-        (reloaded.generation + (revocations?.generation ?? 0)) * 2 + (TLSTrial.now > loaded.material.pathEnd.time ? 1 : 0)
-    }
+    /// Rises when the contexts or the revocation lists are replaced.
+    package var generation: Int { reloaded.generation + (revocations?.generation ?? 0) }
 
     /// When the certificate expires, by its file. A trusted CA on its path is listed too, if that expires first.
     package var ends: [(file: String, end: WallTime)] {
