@@ -52,9 +52,11 @@ package final class NodeCore: CoreBody {
         let features = context.partitionFeatures
         leftovers = LeftoverCleaner(context, history: node.history, leaders: node.gateway.leaders, unopened: node.recovered, at: now)
         salvageCollector = SalvageCollector(context, node: node)
-        let metadata = isHome ? MetadataHost(context, node: node, opener: opener, featureServices: featureServices) : nil
-        let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
         let addresses = isHome ? PeerAddressUpdater(node) : nil
+        let metadata = addresses.map { [opener, featureServices] in
+            MetadataHost(context, node: node, opener: opener, featureServices: featureServices, addresses: $0)
+        }
+        let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
         let heartbeats = isHome ? PeerHeartbeats(context, node: node) : nil
         historyExchange = heartbeats.map { HistoryExchange(context, node: node, heartbeats: $0) }
         brokenLinks = heartbeats.map { BrokenLinkWatch(context, node: node, heartbeats: $0) }

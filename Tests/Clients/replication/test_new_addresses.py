@@ -10,7 +10,7 @@ from harness.cluster import Cluster
 from harness.node import Node, free_ports
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.sleeps(seconds=25)
+pytestmark = pytest.mark.sleeps(seconds=40)
 
 NewCluster = Callable[..., Cluster]
 DISTRUST = "It may be a copy, so it does not dial the registered addresses"
@@ -47,8 +47,12 @@ def snapshot(original: Cluster, copies: list[Node]) -> None:
         original.resume(node)
 
 
-def test_a_recovery_from_one_backup_at_other_addresses_retires_no_node_of_the_original(new_cluster: NewCluster) -> None:
+@pytest.mark.parametrize("has_three_voters", [True, False])
+def test_one_backup_and_two_empty_nodes_retire_no_node_of_the_original(new_cluster: NewCluster, has_three_voters: bool) -> None:
+    """In the first seconds, the first node is the only voter. Its copy then needs no recovery to admit the empty nodes."""
     original, drill = grown_cluster(new_cluster), new_cluster(start=False)
+    if has_three_voters:
+        health.wait_for_healthy_status(original.nodes[0], "--may-stop", "any")
     list_only_the_first(drill)
     snapshot(original, drill.nodes[:1])
     for copy in drill.nodes:

@@ -12,12 +12,14 @@ final class MetadataHost: CoreService {
     private let node: Node
     private let opener: ReplicaOpener
     private let featureServices: FeatureServices
+    private let addresses: PeerAddressUpdater
 
-    init(_ context: CoreContext, node: Node, opener: ReplicaOpener, featureServices: FeatureServices) {
+    init(_ context: CoreContext, node: Node, opener: ReplicaOpener, featureServices: FeatureServices, addresses: PeerAddressUpdater) {
         self.context = context
         self.node = node
         self.opener = opener
         self.featureServices = featureServices
+        self.addresses = addresses
     }
 
     /// Checkpoints the metadata soon after users, tokens, ACLs or the feature level have changed.
@@ -79,8 +81,8 @@ final class MetadataHost: CoreService {
         var random = context.environment.random(for: "cluster id")
         let newCluster = KafkaUUID.random(using: &random)
         let founders = node.founders
-        controller.perform { [context] image in
-            var commands: [MetadataCommand] = []
+        controller.perform { [context, addresses] image in
+            var commands = addresses.removalOfFormerAddresses(in: image)
             if image.clusterID == .zero { commands.append(.formCluster(id: newCluster)) }
             if !image.wasRemoved(record.id) { commands += node.registration(in: image) }
             // The voters of a new cluster are its first nodes. Each registers its client addresses itself.

@@ -39,13 +39,32 @@ final class PeerAddressUpdater: CoreService {
         return all.sorted { $0.key < $1.key }.map { MemberAddress(node: $0.key, endpoint: $0.value) }
     }
 
+    /// The commands with which a copy's controller erases the original's addresses, before a node that starts empty can learn them. A
+    /// node that is connected corrects its own, and one that is only down registers again when it returns.
+    func removalOfFormerAddresses(in image: MetadataImage) -> [MetadataCommand] {
+        // The latest changes may not have reached this service yet.
+        var current = former
+        let trusted = current.review(Self.addresses(in: image))
+        guard !current.text.isEmpty else { return [] }
+        let present = node.acquaintances
+        return image.nodesInOrder.compactMap { record in
+            guard record.id != node.configuration.id, record.endpoint(listener: Endpoint.peers) != nil, trusted[record.id] == nil,
+                !present.contains(VoterID(node: record.id, directory: record.directory))
+            else { return nil }
+            var record = record
+            record.endpoints.removeAll { $0.listener == Endpoint.peers }
+            return .registerNode(record)
+        }
+    }
+
+    private static func addresses(in image: MetadataImage) -> [NodeID: Endpoint] {
+        image.nodes.compactMapValues { $0.endpoint(listener: Endpoint.peers) }
+    }
+
     private func passAddresses(of image: MetadataImage, to learn: (NodeID, _ host: String, _ port: Int) -> Void) {
         let before = former
-        let reviewed = former.review(image.nodes.compactMapValues { $0.endpoint(listener: Endpoint.peers) })
+        usable = former.review(Self.addresses(in: image))
         if former != before { save(isFirst: before.text.isEmpty) }
-        // A recovery has replaced these disks. If it was a drill, they are still running, and must not hear that they are retired.
-        let retired = node.history.ledger.current.retired
-        usable = reviewed.filter { other, _ in image.voter(on: other).map(retired.contains) != true }
         for (other, endpoint) in usable.sorted(by: { $0.key < $1.key }) { learn(other, endpoint.host, Int(endpoint.port)) }
     }
 
