@@ -77,6 +77,12 @@ def mount(node: Node, directory: pathlib.Path) -> None:
     directory.rename(data(node))
 
 
+def roll_back(node: Node, directory: pathlib.Path) -> None:
+    """As with a snapshot of its volume, which a node cannot tell from the original."""
+    mount(node, directory)
+    (data(node) / "fingerprint").unlink()
+
+
 def upgrade(cluster: Cluster) -> None:
     """Restarts the nodes without their `feature-level-max`, and raises the level."""
     cluster.config = None
@@ -453,8 +459,7 @@ def test_nodes_that_are_restored_from_snapshots_of_different_ages_continue_from_
         snapshots.append(snapshot(cluster, node))
     cluster.end()
     for node, old in zip(cluster.nodes, snapshots, strict=True):
-        mount(node, old)
-        (data(node) / "fingerprint").unlink()  # A node cannot tell a snapshot of its volume from the original.
+        roll_back(node, old)
         node.martlet("cluster", "recover", "--execute", "--restored", str(data(node)))
     for node in cluster.nodes[:2]:
         node.launch()
@@ -502,7 +507,7 @@ def test_a_rollback_that_no_running_node_could_notice_is_reported_and_mixes_no_h
     write(cluster, "lost")
     complete.stop()
     rolled_back.kill()
-    mount(rolled_back, old)
+    roll_back(rolled_back, old)
     lagging.launch()
     rolled_back.start()
     values += write(cluster, "late")
