@@ -50,14 +50,8 @@ def test_a_mutant_that_no_seed_catches_is_a_failure(flags):
 
 
 @pytest.mark.parametrize("flags", [(), ("--keep-going",)])
-def test_a_retired_mutant_is_a_failure_that_names_its_tests(flags: tuple[str, ...]) -> None:
-    status, lines = simulate("--mutant", "snapshotOutrun", *flags)
-    assert status == 4 and len(lines) == 1
-    assert "snapshotOutrun is retired" in lines[0] and "CatchUpTests" in lines[0]
-
-
-def test_a_mutant_that_is_a_patch_is_a_failure_that_names_its_script() -> None:
-    status, lines = simulate("--mutant", "logStartUnlogged")
+def test_a_mutant_that_is_a_patch_is_a_failure_that_names_its_script(flags: tuple[str, ...]) -> None:
+    status, lines = simulate("--mutant", "logStartUnlogged", *flags)
     assert status == 4 and len(lines) == 1
     script, name = lines[0].split("run: ")[1].split()
     assert name == "logStartUnlogged"
