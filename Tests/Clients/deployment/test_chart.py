@@ -40,6 +40,11 @@ def test_revocation_lists_are_mounted_from_a_secret() -> None:
     assert "tls.crl" not in settings(render())
 
 
+def test_an_installation_needs_no_init_unless_the_values_ask_for_it() -> None:
+    assert yaml.safe_load(settings(render()))["join-only"] == "false"
+    assert yaml.safe_load(settings(render(config={"join-only": True})))["join-only"] is True
+
+
 def test_cert_manager_and_node_ports_cover_every_node() -> None:
     external = {"mode": "perNode", "type": "NodePort", "host": "192.0.2.1", "port": 31000, "allowAnonymous": True}
     resources = render(replicas=4, external=external, tls={"source": "cert-manager", "issuerRef": {"name": "ca"}})
