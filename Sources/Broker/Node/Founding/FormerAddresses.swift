@@ -34,12 +34,11 @@ package struct FormerAddresses: Equatable, Sendable {
         // Metadata from before this node's registration cannot show whether it has moved. `JoinGuide` helps a node that is new.
         guard let before = registered[node] else { return [:] }
         let others = registered.filter { $0.key != node }
-        if own != nil, before != own {
-            let hasMovedAlone = others.contains { configured[$0] == $1 && former[$0, default: []].isSubset(of: [$1]) }
-            if hasMovedAlone { former = [:] }
-            for (other, address) in others where !hasMovedAlone && configured[other] != address {
-                former[other, default: []].insert(address)
-            }
+        let hasMovedAlone = others.contains { configured[$0] == $1 && former[$0, default: []].isSubset(of: [$1]) }
+        if hasMovedAlone {
+            former = [:]
+        } else if own != nil, before != own {
+            for (other, address) in others where configured[other] != address { former[other, default: []].insert(address) }
         } else {
             // Those of the nodes in `peers` stay, as evidence for a start that reads older metadata again.
             former = former.filter { other, all in configured[other] != nil || others[other].map(all.contains) == true }

@@ -33,10 +33,10 @@ struct FormerAddressesTests {
         }
     }
 
-    @Test func aRunningNodeInThePeersEndsTheDistrust() {
+    @Test(arguments: [2, 12] as [UInt16]) func aRunningNodeInThePeersEndsTheDistrust(registered: UInt16) {
         var node = Self.node(at: 12, peers: [])
         #expect(Self.dialled(by: &node, after: [1, 2, 3]) == [])
         var restarted = Self.node(at: 12, peers: [3], text: node.text)
-        #expect(Self.dialled(by: &restarted, after: [1, 2, 3]) == [1, 3] && restarted.text.isEmpty)
+        #expect(Self.dialled(by: &restarted, after: [1, registered, 3]) == [1, 3] && restarted.text.isEmpty)
     }
 }
