@@ -25,6 +25,7 @@ package final class Node: Sendable {
     let peers: any PeerLinks
     /// The liveness of the other nodes, as seen from this one.
     package let nodes: PeerTable
+    package let dialableAddresses = DialableAddresses()
     let peerVoters = PeerVoters()
     /// The replicas that their leaders have reported as lagging.
     let sync = SyncTable()

@@ -25,6 +25,8 @@ package struct FormerAddresses: Equatable, Sendable {
         }
     }
 
+    package var isEmpty: Bool { former.isEmpty }
+
     /// One line for each address; empty if there are none.
     package var text: String { former.flatMap { node, all in all.map { "\(node) \($0.host) \($0.port)\n" } }.sorted().joined() }
 

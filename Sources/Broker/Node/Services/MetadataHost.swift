@@ -22,7 +22,7 @@ final class MetadataHost: CoreService {
         self.addresses = addresses
     }
 
-    /// Checkpoints the metadata soon after users, tokens, ACLs or the feature level have changed.
+    /// Checkpoints the metadata soon after users, tokens, ACLs, addresses or the feature level have changed.
     func turn(at now: Instant) -> Instant? {
         guard let controller = context.gateway.controller else { return nil }
         if controller.takeDueCheckpoint(at: now) { context.replication.checkpoint([RaftGroupID.metadata]) }

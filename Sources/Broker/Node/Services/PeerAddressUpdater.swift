@@ -1,7 +1,18 @@
-import ClusterMetadata
-import Environment
+package import ClusterMetadata
+package import Environment
 import PeerCalls
 import Replication
+import Synchronization
+
+/// The peer address of each other member that this node may dial: its registered one, or else the one in `peers`. A copy of a cluster has
+/// the original's addresses in its metadata, so nothing may take them from there.
+package final class DialableAddresses: Sendable {
+    private let addresses = Mutex<[NodeID: Endpoint]>([:])
+
+    package var all: [NodeID: Endpoint] { addresses.withLock { $0 } }
+
+    fileprivate func replace(with latest: [NodeID: Endpoint]) { addresses.withLock { $0 = latest } }
+}
 
 /// Passes the registered addresses of the other nodes, and the cluster's feature level, to the peer network. Runs on the home core.
 final class PeerAddressUpdater: CoreService {
@@ -12,8 +23,6 @@ final class PeerAddressUpdater: CoreService {
     private let node: Node
     private let own: Endpoint?
     private var former: FormerAddresses
-    /// The registered addresses of the other nodes that may be dialled.
-    private var usable: [NodeID: Endpoint] = [:]
 
     init(_ node: Node) {
         self.node = node
@@ -34,7 +43,7 @@ final class PeerAddressUpdater: CoreService {
 
     /// The addresses that a new node may dial, sorted.
     var members: [MemberAddress] {
-        var all = usable
+        var all = node.dialableAddresses.all
         all[node.configuration.id] = own
         return all.sorted { $0.key < $1.key }.map { MemberAddress(node: $0.key, endpoint: $0.value) }
     }
@@ -45,7 +54,7 @@ final class PeerAddressUpdater: CoreService {
         // The latest changes may not have reached this service yet.
         var current = former
         let trusted = current.review(Self.addresses(in: image))
-        guard !current.text.isEmpty else { return [] }
+        guard !current.isEmpty else { return [] }
         let present = node.acquaintances
         return image.nodesInOrder.compactMap { record in
             guard record.id != node.configuration.id, record.endpoint(listener: Endpoint.peers) != nil, trusted[record.id] == nil,
@@ -63,8 +72,9 @@ final class PeerAddressUpdater: CoreService {
 
     private func passAddresses(of image: MetadataImage, to learn: (NodeID, _ host: String, _ port: Int) -> Void) {
         let before = former
-        usable = former.review(Self.addresses(in: image))
-        if former != before { save(isFirst: before.text.isEmpty) }
+        let usable = former.review(Self.addresses(in: image))
+        if former != before { save(isFirst: before.isEmpty) }
+        node.dialableAddresses.replace(with: node.configuration.peers.filter { image.nodes[$0.key] != nil }.merging(usable) { $1 })
         for (other, endpoint) in usable.sorted(by: { $0.key < $1.key }) { learn(other, endpoint.host, Int(endpoint.port)) }
     }
 
@@ -81,7 +91,6 @@ final class PeerAddressUpdater: CoreService {
     /// Blocks the core, because the file must be on disk before the node registers its new address. That happens only after a move.
     private func save(isFirst: Bool) {
         let environment = node.environment
-        let text = former.text
         if isFirst {
             environment.log(
                 .warning,
@@ -89,10 +98,10 @@ final class PeerAddressUpdater: CoreService {
                     + "dial the registered addresses. If only this node has moved, add a running node to its peers")
         }
         do throws(DiskError) {
-            if text.isEmpty {
+            if former.isEmpty {
                 try environment.disk.removeIfThere(Self.path)
             } else {
-                try environment.disk.replace(Self.path, with: Array(text.utf8))
+                try environment.disk.replace(Self.path, with: Array(former.text.utf8))
             }
         } catch {
             guard error.kind != .syncFailed else { return environment.crash(error.description) }

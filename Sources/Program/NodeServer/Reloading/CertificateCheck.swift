@@ -97,15 +97,11 @@ struct CertificateCheck: Sendable {
 extension CertificateCheck {
     /// Checks the other nodes. The interval finds what changes without a file, such as a CA that expires.
     init(_ peers: TLSPeers, of node: Node) {
-        let own = node.configuration.id
-        let metadata = node.gateway.metadata
+        let addresses = node.dialableAddresses
         self.init(
             targets: {
-                metadata.current.nodesInOrder.compactMap { record -> Target? in
-                    guard record.id != own, let endpoint = record.endpoint(listener: Endpoint.peers) else { return nil }
-                    return Target(name: "node \(record.id)", host: endpoint.host, port: Int(endpoint.port)) {
-                        try peers.probe(record.id, on: $0)
-                    }
+                addresses.all.sorted { $0.key < $1.key }.map { other, endpoint in
+                    Target(name: "node \(other)", host: endpoint.host, port: Int(endpoint.port)) { try peers.probe(other, on: $0) }
                 }
             }, generation: { peers.generation }, interval: .seconds(60),
             remedy: "put the CAs of all nodes' certificates into `tls.ca` on every node, or restore the previous certificate files. "

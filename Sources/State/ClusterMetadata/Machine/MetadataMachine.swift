@@ -27,8 +27,9 @@ package final class MetadataMachine: StateMachine {
     private let changed: (MetadataDelta, MetadataImage) -> Void
     private let roleChange: (GroupRole) -> Void
     private var leadership: Leadership?
-    /// When to checkpoint a change of users, tokens, ACLs or the feature level; nil if none is waiting. A node that restarts without a
-    /// majority knows only its checkpoint. It uses that to open its replicas, and to admit the operator who recovers the cluster.
+    /// When to checkpoint a change of users, tokens, ACLs, addresses or the feature level; nil if none is waiting. A node that restarts
+    /// without a majority knows only its checkpoint. It uses that to open its replicas, to admit the operator who recovers the cluster, and
+    /// to see whether it has moved.
     package private(set) var checkpointDue: Instant?
     private var lastAccessChange = LogIndex.zero
 
@@ -183,7 +184,7 @@ package final class MetadataMachine: StateMachine {
 
     private func noteAccessChange(_ command: MetadataCommand, index: LogIndex, at now: Instant) {
         switch command {
-        case .setCredential, .setToken, .addRules, .removeRules, .registerSecurity, .raiseFeatureLevel:
+        case .setCredential, .setToken, .addRules, .removeRules, .registerNode, .registerSecurity, .raiseFeatureLevel:
             lastAccessChange = index
             if checkpointDue == nil { checkpointDue = now + Self.checkpointDelay }
         default: break
