@@ -17,6 +17,8 @@ package struct MetricsText {
 
     /// The page as it is sent.
     package private(set) var buffer: ByteBuffer
+    /// Returns the text to write in place of a label's value. Nil: values are written as they are.
+    package var replacingLabels: ((_ value: String, _ label: String, _ metric: Metric) -> String)?
     private var metric: Metric?
     private var isBegun = false
 
@@ -128,7 +130,7 @@ package struct MetricsText {
             labels.bytes += metric.labels[place].utf8
             labels.bytes += "=\"".utf8
             // Escape bytes, not characters: Swift treats a quote with a combining accent as one character, and CRLF too.
-            for byte in value.utf8 {
+            for byte in (replacingLabels?(value, metric.labels[place], metric) ?? value).utf8 {
                 switch byte {
                 case UInt8(ascii: "\\"), UInt8(ascii: "\""): labels.bytes += [UInt8(ascii: "\\"), byte]
                 case UInt8(ascii: "\n"): labels.bytes += "\\n".utf8

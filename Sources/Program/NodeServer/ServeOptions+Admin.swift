@@ -11,7 +11,7 @@ extension ServeOptions {
         var configuration = AdminServer.Configuration(
             host: admin.listen.host, port: Int(admin.listen.port), version: Release.version, logLevel: logLevel, reported: reported)
         configuration.settings = given.map { "\($0.key)=\($0.shownValue), from \($0.source)" }
-        configuration.access.takesCertificates = admin.tls.map { $0.policy.peerCertificate != .none } ?? false
+        configuration.access.takesCertificates = admin.asksForCertificates
         configuration.access.metricsAreOpen = admin.metricsAreOpen
         if let token = admin.token {
             configuration.access.token = { token }

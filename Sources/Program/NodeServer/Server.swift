@@ -86,6 +86,10 @@ package struct Server {
         let consoleOptions = options.console.map { files.addFiles(of: $0, tls: tls) }
         let console = consoleOptions.map { WebConsole($0, of: options, access: adminConfiguration.access, audit: audit, logger: logger) }
         adminConfiguration.console = console
+        // The console needs no generated token, because it is a client like any other.
+        if options.admin.generatesToken {
+            adminConfiguration.access.require(generated: GeneratedAdminToken.load(from: disk, logger: logger))
+        }
         adminConfiguration.recentLog = recentLog
         adminConfiguration.audit = audit
         let admin = try await AdminServer.start(adminConfiguration, logger: quietLogger)

@@ -31,7 +31,7 @@ public enum ScramMechanism: UInt8, CaseIterable, Sendable {
     }
 
     /// The HMAC of some bytes.
-    func code(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
+    package func code(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: hashBytes) { code, count in
             let made = HMAC(digest, key, Int32(key.count), bytes, bytes.count, code.baseAddress, nil)
             precondition(made != nil, "computing an HMAC must not fail")

@@ -13,7 +13,9 @@ PROMTOOL = ROOT / ".build/clients-tools/promtool"
 
 
 def ask(node: Node, path: str, method: str = "GET", body: str | None = None, timeout: float = DEADLINE, token: str | None = None) -> tuple[int, str]:
-    """Status and text of a page."""
+    """Status and text of a page. Without a token, it sends the one that the node has generated; with an empty token, none."""
+    if token is None and node.generated_token_file.exists():
+        token = node.generated_token_file.read_text().strip()
     data = None if body is None else body.encode()
     request = urllib.request.Request(f"http://127.0.0.1:{node.admin_port}{path}", data=data, method=method)
     if token:
@@ -35,8 +37,8 @@ def read(node: Node, path: str) -> dict:
 class Metrics:
     """What a node tells Prometheus at a moment."""
 
-    def __init__(self, node: Node):
-        status, self.text = ask(node, "/metrics")
+    def __init__(self, node: Node, token: str | None = None):
+        status, self.text = ask(node, "/metrics", token=token)
         assert status == 200, self.text
         self.samples: dict[str, list[tuple[dict[str, str], float]]] = {}
         for line in self.text.splitlines():

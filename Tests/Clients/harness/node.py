@@ -95,6 +95,8 @@ class Node:
         """Another than the one under test."""
         self.needs_init = False
         """Whether `join-only` keeps its default. Otherwise empty nodes bootstrap a cluster by themselves."""
+        self.trusts_its_machine = True
+        """Whether a node with authentication or ACLs, and without a certificate, consents to plaintext between the nodes."""
         self.config: pathlib.Path | None = None
         if config:
             self.config = self.directory / "martlet.yaml"
@@ -135,12 +137,26 @@ class Node:
             environment = {**os.environ, **self.environment}
             if self.has_peers() and not self.needs_init:
                 environment.setdefault("MARTLET_JOIN_ONLY", "false")
+            if self.has_peers() and self.trusts_its_machine and self.is_protected_without_tls():
+                environment.setdefault("MARTLET_PEER_SECURITY", "plaintext")
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+
+    def mentions(self, *names: str) -> bool:
+        """Whether its arguments or its configuration file have any of these words."""
+        settings = " ".join([self.listen, *self.arguments, self.config.read_text() if self.config else ""])
+        return any(name in settings for name in names)
 
     def has_peers(self) -> bool:
         """Whether other nodes can reach it."""
-        settings = " ".join([*self.arguments, self.config.read_text() if self.config else ""])
-        return any(name in settings for name in ("peers", "peer-listen", "controller.quorum.voters"))
+        return self.mentions("peers", "peer-listen", "controller.quorum.voters")
+
+    def is_protected_without_tls(self) -> bool:
+        return self.mentions("SASL_", "authorizer.class.name") and not self.mentions("certificate", "keystore")
+
+    @property
+    def generated_token_file(self) -> pathlib.Path:
+        """It exists on a node with authentication or ACLs that has no `admin.token`."""
+        return self.directory / "data/admin.token"
 
     def init(self, *options: str) -> subprocess.CompletedProcess[str]:
         """Runs `martlet cluster init` on its data directory."""

@@ -19,99 +19,10 @@ from harness.cluster import Cluster
 from harness.logins import SCRAM_512, Login
 from harness.node import NODES, Node, binary, free_ports
 from harness.records import fresh
+from harness.secured_cluster import ADMIN, ALICE, AUTHORIZER, ENFORCING, Machine, SecuredCluster, get
 from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes(seconds=40)
-
-AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-ENFORCING = ["--set", f"authorizer.class.name={AUTHORIZER}"]
-ADMIN, ALICE = Login(SCRAM_512, "admin", "first secret"), Login(SCRAM_512, "alice", "secret")
-
-
-def get(node: Node, path: str) -> tuple[int, str]:
-    """The status and text of an admin page; status 0 if the port is closed."""
-    try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}{path}", timeout=DEADLINE) as response:
-            return response.status, response.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-    except OSError:
-        return 0, ""
-
-
-class Machine(Node):
-    """A node with a loopback address of its own, whose only listener needs TLS and SCRAM."""
-
-    listener = "SASL_SSL"
-
-    @property
-    def listen(self) -> str:
-        return f"{self.listener}://{self.address}"
-
-    def answers(self, timeout: float) -> bool:
-        return get(self, "/ready")[0] == 200
-
-
-class SecuredCluster:
-    """The recipe of docs/operate/security.md on three machines, which all use the same ports."""
-
-    def __init__(self, directory: pathlib.Path):
-        self.directory, self.certificates = directory, Certificates(directory / "certs")
-        self.port, self.peer_port = free_ports(2)
-        self.password = directory / "admin.password"
-        self.password.write_text(f"{ADMIN.password}\n")
-        self.nodes = [self.machine(number) for number in (1, 2, 3)]
-
-    def machine(self, number: int) -> Machine:
-        name, made = f"node-{number}", self.certificates
-        config = {
-            "node.id": number,
-            "peers": ",".join(f"{other}@127.0.0.{10 + other}:{self.peer_port}" for other in (1, 2, 3)),
-            "tls": f"{{certificate: {made.certificate(name)}, key: {made.key(name)}, ca: {made.ca}}}",
-            "first-user": f"{{name: admin, password-file: {self.password}}}",
-            "super.users": "User:admin",
-            "limits.groups.shards": 2,
-            "cores": 1,
-        }
-        node = Machine(self.directory / name, config)
-        node.host, node.port, node.arguments = f"127.0.0.{10 + number}", self.port, ENFORCING
-        made.make("node", name, node.host)
-        return node
-
-    def martlet(self, *words: str, at: int = 1, user: Login = ADMIN, stdin: str = "", status: int | None = 0) -> str:
-        node = self.nodes[at - 1]
-        environment = {"MARTLET_TLS_CA": self.certificates.ca, "MARTLET_USER": user.user, "MARTLET_PASSWORD": user.password}
-        return node.martlet(*words, bootstrap=f"SASL_SSL://{node.address}", stdin=stdin, status=status, **environment)
-
-    def problems(self) -> list[tuple[str, int | None]]:
-        status, _ = json.JSONDecoder().raw_decode(self.martlet("cluster", "status", "--output", "json", status=None))
-        return [(problem["kind"], problem.get("node")) for problem in status["problems"]]
-
-    def librdkafka(self, login: Login) -> dict[str, str]:
-        security = {"security.protocol": "SASL_SSL", "ssl.ca.location": self.certificates.ca}
-        return {"bootstrap.servers": ",".join(f"{node.host}:{self.port}" for node in self.nodes[:3]), **login.librdkafka, **security}
-
-    def leaders(self, topic: str) -> set[int]:
-        admin = AdminClient(self.librdkafka(ADMIN))
-        partitions = admin.list_topics(topic, timeout=DEADLINE).topics[topic].partitions
-        return {partition.leader for partition in partitions.values()}
-
-    def assert_clients_work(self, replicas: list[int]) -> None:
-        """Java and librdkafka produce and consume as alice, on new partitions with these replicas."""
-        topics = [fresh("orders"), fresh("orders")]
-        admin = AdminClient(self.librdkafka(ADMIN))
-        for created in admin.create_topics([NewTopic(topic, 1, replica_assignment=[replicas]) for topic in topics]).values():
-            created.result(DEADLINE)
-        assert roundtrip.confluent(self.librdkafka(ALICE), topics[0], b"order") == b"order"
-        java = {**ALICE.java, "security.protocol": "SASL_SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": self.certificates.ca}
-        assert roundtrip.java(Java, java, self.librdkafka(ALICE)["bootstrap.servers"], topics[1], b"order") == b"order"
-
-    def restart(self, number: int, arguments: list[str]) -> Machine:
-        node = self.nodes[number - 1]
-        node.kill()
-        node.arguments = arguments
-        node.launch()
-        return node
 
 
 @pytest.fixture
@@ -119,18 +30,14 @@ def secured(request, tmp_path) -> Iterator[SecuredCluster]:
     cluster = SecuredCluster(tmp_path)
     request.node.stash[NODES] = cluster.nodes
     try:
-        for node in cluster.nodes:
-            node.launch()
-        for node in cluster.nodes:
-            node.wait_ready()
+        cluster.start()
         cluster.martlet("users", "set", "alice", stdin=f"{ALICE.password}\n")
         cluster.martlet("acls", "add", "alice", "--producer", "--consumer", "--topic", "orders", "--group", "*")
         cluster.martlet("acls", "add", "alice", "--allow", "all", "--topic", "orders", "--prefixed")
         assert cluster.nodes[2].says("the cluster enforces ACLs")
         yield cluster
     finally:
-        for node in cluster.nodes:
-            node.kill()
+        cluster.end()
 
 
 def test_a_cluster_with_only_a_scram_listener_is_administered_and_grown_by_its_first_user(secured):

@@ -6,6 +6,8 @@ package struct AdminAccess: Sendable {
     package var takesCertificates: Bool
     /// Whether `/metrics` needs neither.
     package var metricsAreOpen = false
+    /// Set if the node has generated the token. A scraper that lacks it then gets the metrics with these in place of names.
+    private(set) var pseudonyms: LabelPseudonyms?
 
     /// With neither a token nor certificates, access is open.
     package init(token: (@Sendable () -> String)? = nil, takesCertificates: Bool = false) {
@@ -13,8 +15,20 @@ package struct AdminAccess: Sendable {
         self.takesCertificates = takesCertificates
     }
 
+    /// Protects a port for which the operator has set no token.
+    package mutating func require(generated token: String) {
+        self.token = { token }
+        pseudonyms = LabelPseudonyms(secret: token)
+    }
+
     /// Whether the page needs no authentication.
-    func exempts(_ page: AdminPage?) -> Bool { page?.isForEverybody == true || page == .metrics && metricsAreOpen }
+    func exempts(_ page: AdminPage?) -> Bool { page?.isForEverybody == true || page == .metrics && (metricsAreOpen || pseudonyms != nil) }
+
+    /// Whether a scraper gets pseudonyms in place of names.
+    func hidesNames(authorization: String?) -> Bool { pseudonyms != nil && !metricsAreOpen && !isToken(authorization) }
+
+    /// Where the operator finds the token.
+    var tokenSource: String { pseudonyms == nil ? "admin.token" : "the file admin.token in the node's data directory, or set admin.token" }
 
     package func admits(authorization: String?, hasCertificate: Bool) -> Bool {
         if token == nil && !takesCertificates || takesCertificates && hasCertificate { return true }

@@ -13,42 +13,47 @@ extension AdminRouter {
         var pageBytes = 4096
         /// Cached timestamps of the groups' first unread records, in milliseconds since the epoch.
         var times: [PartitionOffset: Int64] = [:]
-        var waiting: [@Sendable (AdminResponse) -> Void] = []
+        var waiting: [(hidesNames: Bool, reply: @Sendable (AdminResponse) -> Void)] = []
     }
 
-    func scrape(_ reply: @escaping @Sendable (AdminResponse) -> Void) {
+    func scrape(hidesNames: Bool, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
         loop.execute {
-            self.scrapes.value.waiting.append(reply)
+            self.scrapes.value.waiting.append((hidesNames, reply))
             if !self.scrapes.value.isUnderWay { self.makePage() }
         }
     }
 
-    private func page(_ survey: Survey) -> ByteBuffer {
-        let capacity = scrapes.value.pageBytes + scrapes.value.pageBytes / 8
-        var text = MetricsText(survey, process: ProcessFigures(), seriesMax: limits.seriesMax, capacity: capacity)
+    /// - Parameter survey: nil while the node is starting.
+    private func page(_ survey: Survey?, hidesNames: Bool) -> AdminResponse {
+        var text = MetricsText(capacity: scrapes.value.pageBytes + scrapes.value.pageBytes / 8)
+        if hidesNames, let pseudonyms = access.pseudonyms { text.replacingLabels = { pseudonyms.replace($0, label: $1, of: $2) } }
+        if let survey {
+            text.write(survey, process: ProcessFigures(), seriesMax: limits.seriesMax)
+        } else {
+            text.writeStart(process: ProcessFigures())
+        }
         reported.write(into: &text)
         scrapes.value.pageBytes = text.buffer.readableBytes
-        return text.buffer
+        return .metrics(text.buffer)
     }
 
     private func makePage() {
-        let replies = scrapes.value.waiting
-        guard !replies.isEmpty else { return }
+        let scrapers = scrapes.value.waiting
+        guard !scrapers.isEmpty else { return }
         scrapes.value.waiting = []
-        guard let node = stage.running?.node else {
-            var text = MetricsText(process: ProcessFigures())
-            reported.write(into: &text)
-            for reply in replies { reply(.metrics(text.buffer)) }
-            return
+        let respond: @Sendable (Survey?) -> Void = { survey in
+            for (hidesNames, alike) in Dictionary(grouping: scrapers, by: { $0.hidesNames }) {
+                let response = self.page(survey, hidesNames: hidesNames)
+                for scraper in alike { scraper.reply(response) }
+            }
         }
+        guard let node = stage.running?.node else { return respond(nil) }
         scrapes.value.isUnderWay = true
         survey(node).whenComplete { result in
-            let response: AdminResponse =
-                switch result {
-                case .success(let survey): .metrics(self.page(survey))
-                case .failure(let error): .text(.serviceUnavailable, "\(error)")
-                }
-            for reply in replies { reply(response) }
+            switch result {
+            case .success(let survey): respond(survey)
+            case .failure(let error): for scraper in scrapers { scraper.reply(.text(.serviceUnavailable, "\(error)")) }
+            }
             self.scrapes.value.isUnderWay = false
             self.makePage()
         }

@@ -13,8 +13,7 @@ import Storage
 
 extension MetricsText {
     /// The metrics that are available while the node is starting.
-    init(process: ProcessFigures?) {
-        self.init()
+    mutating func writeStart(process: ProcessFigures?) {
         begin(.ready)
         add(0)
         begin(.healthy)
@@ -25,9 +24,7 @@ extension MetricsText {
     /// - Parameters:
     ///   - process: nil if the system does not report process statistics.
     ///   - seriesMax: the series limit of a per-partition or per-group metric.
-    ///   - capacity: the expected size of the page, in bytes.
-    init(_ survey: Survey, process: ProcessFigures?, seriesMax: Int, capacity: Int) {
-        self.init(capacity: capacity)
+    mutating func write(_ survey: Survey, process: ProcessFigures?, seriesMax: Int) {
         writeClients(survey)
         var omitted = writeQuotas(survey, seriesMax: seriesMax)
         omitted += writeGroups(survey, seriesMax: seriesMax)

@@ -43,7 +43,7 @@ extension AdminRouter {
         guard access.exempts(page) || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {
             var refusal = AdminResponse.text(
-                .unauthorized, "authentication required: send the token from admin.token (Authorization: Bearer TOKEN)")
+                .unauthorized, "authentication required (Authorization: Bearer TOKEN): send the token from \(access.tokenSource)")
             refusal.headers.add(name: "WWW-Authenticate", value: "Bearer")
             return reply(refusal)
         }
@@ -62,7 +62,7 @@ extension AdminRouter {
         case .live: checkLife(reply)
         case .ready where request.query == "in-sync": checkInSync(reply)
         case .ready: reply(readiness(needsLeaders: request.query != "partial"))
-        case .metrics: scrape(reply)
+        case .metrics: scrape(hidesNames: access.hidesNames(authorization: request.authorization), reply)
         case .status: showStatus(reply)
         case .group: showGroup(at: request.path, reply)
         case .connections: showConnections(reply)

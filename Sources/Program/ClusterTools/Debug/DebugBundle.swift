@@ -12,12 +12,13 @@ package import TransportSecurity
 package struct DebugBundle {
     /// How to request pages from the admin ports.
     package struct Access: Sendable {
-        let token: String?
+        /// None, one for all addresses, or one for each.
+        let tokens: [String]
         let tls: TLSDialler?
         let timeout: Duration
 
-        package init(token: String?, tls: TLSDialler?, timeout: Duration) {
-            self.token = token
+        package init(tokens: [String], tls: TLSDialler?, timeout: Duration) {
+            self.tokens = tokens
             self.tls = tls
             self.timeout = timeout
         }
@@ -67,8 +68,9 @@ package struct DebugBundle {
             Page(file: "memory.pprof", path: "/debug/pprof/heap?seconds=\(seconds)", seconds: seconds),
         ]
         var seen: Set<HostPort> = []
-        let requests = addresses.filter { seen.insert($0).inserted }.map { address in
-            (address, pages.map { page in Task { () -> Fetched in (page, await Self.fetch(page, from: address, access)) } })
+        let requests = addresses.enumerated().filter { seen.insert($0.element).inserted }.map { index, address in
+            let token = access.tokens.count > 1 ? access.tokens[index] : access.tokens.first
+            return (address, pages.map { page in Task { () -> Fetched in (page, await Self.fetch(page, from: address, token, access)) } })
         }
         var shared: Set<String> = []
         for task in requests.flatMap({ $0.1 }) {
@@ -116,16 +118,20 @@ package struct DebugBundle {
         do { return try JSONDecoder().decode(NodeStatus.self, from: Data(try status.get().readableBytesView)).node } catch { return nil }
     }
 
-    private static func fetch(_ page: Page, from address: HostPort, _ access: Access) async -> Result<ByteBuffer, HTTPCall.Failure> {
+    private static func fetch(_ page: Page, from address: HostPort, _ token: String?, _ access: Access) async -> Result<
+        ByteBuffer, HTTPCall.Failure
+    > {
         var request = HTTPCall(
             page.path, host: address.host, port: Int(address.port), tls: access.tls, timeout: access.timeout + .seconds(page.seconds))
-        if let token = access.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
+        if let token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
         let response: HTTPCall.Response
         do throws(HTTPCall.Failure) { response = try await request.send() } catch { return .failure(error) }
         switch response.status {
         case 200 where page.hasURLs: return .success(ByteBuffer(string: String(buffer: response.body).hidingURLSecrets))
         case 200: return .success(response.body)
-        case 401: return .failure(.other("it requires its admin.token: pass that with --admin-token-file"))
+        case 401:
+            let source = "the setting admin.token, or else the file \(AdminToken.generatedFile) in its data directory"
+            return .failure(.other("it requires its token, from \(source): pass that with --admin-token-file"))
         case 404: return .failure(.other("its release has no such page"))
         default: return .failure(.other("HTTP status \(response.status): \(response.text.prefix(300))"))
         }

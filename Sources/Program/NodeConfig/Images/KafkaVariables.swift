@@ -96,21 +96,10 @@ struct KafkaVariables {
         if definition != nil || ListenerSettings.isOwn(key) || key == KafkaQuorum.voters || KafkaOnly(setting, hasPeers: true) != nil {
             return true
         }
-        if let meant = Self.guards.first(where: { Self.resembles(key, $0) }) {
+        if let meant = ProtectionSpellings.meant(by: key, among: ProtectionSpellings.ofKafka) {
             throw ConfigurationError(setting, "\(key) is not a known setting; did you mean \(meant)?")
         }
         return false
-    }
-
-    /// The settings whose misspelt names are rejected: the node would be open without them.
-    private static let guards = [
-        BrokerConfigs.authorizerClassName.name, BrokerConfigs.sslClientAuth.name, BrokerConfigs.listenerSecurityProtocolMap.name,
-        BrokerConfigs.saslOAuthBearerExpectedAudience.name, BrokerConfigs.saslOAuthBearerExpectedIssuer.name,
-    ]
-
-    private static func resembles(_ key: String, _ known: String) -> Bool {
-        if key.hasPrefix(known) || (key.hasPrefix("authorizer") && known.hasPrefix(key)) { return true }
-        return abs(key.count - known.count) <= 2 && Spelling.distance(Array(key.utf8), Array(known.utf8)) <= 2
     }
 
     private static func isAboutSecurity(_ key: String) -> Bool {

@@ -23,7 +23,8 @@ extension OwnKey {
         "The admin HTTP port: health, metrics, status, and the web console, which shows records. An address that other machines can reach needs admin.token."
     )
     package static let adminToken = Self(
-        "admin.token", .text("secret"), allowed: "one word of ASCII characters; `openssl rand -hex 32` generates one",
+        "admin.token", .text("secret"), standard: "none; with authentication or ACLs, generated in the data directory",
+        allowed: "one word of ASCII characters; `openssl rand -hex 32` generates one",
         "The token that requests to the admin port must present, except for health checks: Authorization: Bearer SECRET.")
     package static let adminTokenFile = Self(
         "admin.token-file", .file, allowed: "the path of a file",
@@ -74,7 +75,7 @@ extension OwnKey {
         allowed: "HOST:PORT, for instance node4.example.com:9094",
         "The address that the node advertises to other nodes.")
     package static let peerSecurity = Self(
-        "peer-security", .text("how"), [.shared], standard: "tls; plaintext if there is no certificate and all nodes are on one machine",
+        "peer-security", .text("how"), [.shared], standard: "tls; plaintext on one machine without a certificate, authentication and ACLs",
         allowed: "tls or plaintext",
         "The security protocol between nodes. tls means mutual TLS.")
     package static let tlsCertificate = Self(

@@ -52,7 +52,14 @@ struct DeclaredListeners {
 
     var controllerAddress: HostPort? { all.first { $0.name != nil && $0.name == controllers.first }?.address }
 
-    var usesTLS: Bool { (clients + controllers).contains { securityProtocol(of: $0).hasSuffix("SSL") } }
+    var usesTLS: Bool { (clients + controllers).contains { usesTLS($0) } }
+
+    func usesTLS(_ name: String) -> Bool { securityProtocol(of: name).hasSuffix("SSL") }
+
+    /// Whether the listener is bound to a loopback address, as the default one is.
+    func isLoopback(_ name: String) -> Bool {
+        all.first { $0.name ?? NodeDefaults.listenerName == name }?.address.host.isLoopbackHost ?? true
+    }
 
     /// Kafka's default for a controller listener is plaintext.
     func securityProtocol(of name: String) -> String { protocols[name] ?? "PLAINTEXT" }

@@ -14,13 +14,22 @@ package struct AdminOptions {
     package var metricsAreOpen = false
     /// `admin.security=open-console`
     package var consoleIsOpen = false
+    /// Whether the node authenticates or authorizes its clients.
+    fileprivate var isProtected = false
+
+    /// Whether the node must generate a token, because other programs on its machine could otherwise get around the clients' protection.
+    package var generatesToken: Bool { isProtected && !isOpen && token == nil && !asksForCertificates }
+
+    package var asksForCertificates: Bool { tls.map { $0.policy.peerCertificate != .none } ?? false }
 }
 
 extension ListenerSettings {
     /// The admin port reveals who consumes what, and from where. If other machines can reach it, it therefore requires a token or a client
     /// certificate, unless `admin.security` is `open`.
-    func admin() throws(ConfigurationError) -> AdminOptions {
+    /// - Parameter isProtected: whether the node authenticates or authorizes its clients.
+    func admin(isProtected: Bool) throws(ConfigurationError) -> AdminOptions {
         var options = AdminOptions()
+        options.isProtected = isProtected
         options.token = try adminToken()
         options.tokenFile = settings[OwnKey.adminTokenFile.rawValue]?.value
         let security = settings[OwnKey.adminSecurity.rawValue]
@@ -37,8 +46,7 @@ extension ListenerSettings {
         }
         options.listen = found[0].address
         if found[0].name == "SSL" { options.tls = try self.options(of: "ADMIN", setting) }
-        let asksForCertificates = options.tls.map { $0.policy.peerCertificate != .none } ?? false
-        guard options.listen.host.isLoopbackHost || options.token != nil || asksForCertificates || options.isOpen else {
+        guard options.listen.host.isLoopbackHost || options.token != nil || options.asksForCertificates || options.isOpen else {
             throw ConfigurationError(
                 setting,
                 "\(setting.key)=\(setting.value) exposes metrics, groups, connections and records to other machines: set admin.token (or admin.token-file) to a secret that "

@@ -3,25 +3,25 @@ import ClusterMetadata
 import Foundation
 import KafkaProtocol
 
-extension Authorizer.Settings {
-    /// The built-in authorizers of all Kafka releases. They all evaluate the same ACLs. Any other class is Java code, which cannot run
-    /// here.
-    private static let known = [
-        "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer",
-        "kafka.security.auth.SimpleAclAuthorizer",
-    ]
+/// The built-in authorizers of all Kafka releases. They all evaluate the same ACLs. Any other class is Java code, which cannot run here.
+enum AuthorizerClasses {
+    static let standard = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+    static let all = [standard, "kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer"]
+}
 
+extension Authorizer.Settings {
     /// - Parameter settings: the configured settings, by name.
     /// - Returns: nil if authorization is disabled.
     /// - Throws: if the cluster would be less protected than its operator believes.
     static func read(_ settings: [String: Setting], warnings: inout [String]) throws(ConfigurationError) -> Authorizer.Settings? {
         guard let authorizer = settings[BrokerConfigs.authorizerClassName.name], !authorizer.value.isEmpty else {
-            guard let idle = settings[BrokerConfigs.superUsers.name] ?? settings[BrokerConfigs.authorizerTrial.name] else { return nil }
+            guard let idle = settings[BrokerConfigs.authorizerTrial.name] else { return nil }
             warnings.append("\(idle.key) has no effect without authorizer.class.name: all operations are allowed to everyone")
             return nil
         }
-        guard known.contains(authorizer.value) else {
-            throw ConfigurationError(authorizer, "\(authorizer.value) is not supported: set \(known[0]), which enforces Kafka's ACLs")
+        guard AuthorizerClasses.all.contains(authorizer.value) else {
+            throw ConfigurationError(
+                authorizer, "\(authorizer.value) is not supported: set \(AuthorizerClasses.standard), which enforces Kafka's ACLs")
         }
         func value<Value>(_ key: BrokerKey<Value>) -> Value { key.value(of: settings[key.name]?.value) }
         var read = Authorizer.Settings()

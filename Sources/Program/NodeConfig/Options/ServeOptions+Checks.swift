@@ -5,8 +5,10 @@ import Foundation
 // Checks that need the machine itself, and not only the settings.
 
 extension ServeOptions {
-    /// - Throws: if a file that a setting names cannot be read, two listeners have the same address, or the data directory is Kafka's.
+    /// - Throws: if the ``AccessPolicy`` refuses the settings, a file that a setting names cannot be read, two ports have the same address,
+    ///   or the data directory is Kafka's.
     package func check() throws(ConfigurationError) {
+        guard refusals.isEmpty else { throw ConfigurationError(refusals.map(\.description).joined(separator: "\n")) }
         for file in files {
             if let problem = FileProblem(file.value) {
                 throw ConfigurationError(file, "\(file.key)=\(file.value) cannot be read: \(problem)")
@@ -27,12 +29,20 @@ extension ServeOptions {
             throw ConfigurationError(
                 "node.id cannot be \(node.id): the listeners in \(singleAddress.name) present the whole cluster as the broker with that id")
         }
-        var sockets = listeners.map { ("listen", $0.address) } + [("admin-listen", admin.listen)]
-        if let registry { sockets.append((OwnKey.registryListen.rawValue, registry.listen)) }
-        if let peers = try peerAddresses() { sockets.append((peerListen == nil ? "peers" : "peer-listen", peers.listen)) }
+        var sockets: [(setting: String, address: HostPort)] = []
+        for port in NodePort.allCases { sockets += try addresses(of: port) }
         for (index, socket) in sockets.enumerated() {
-            guard let other = sockets[..<index].first(where: { $0.1.collides(with: socket.1) }) else { continue }
-            throw ConfigurationError("\(other.0) and \(socket.0) both use port \(socket.1.port): give each its own port")
+            guard let other = sockets[..<index].first(where: { $0.address.collides(with: socket.address) }) else { continue }
+            throw ConfigurationError("\(other.setting) and \(socket.setting) both use port \(socket.address.port): give each its own port")
+        }
+    }
+
+    private func addresses(of port: NodePort) throws(ConfigurationError) -> [(setting: String, address: HostPort)] {
+        switch port {
+        case .clients: listeners.map { (OwnKey.listen.rawValue, $0.address) }
+        case .admin: [(OwnKey.adminListen.rawValue, admin.listen)]
+        case .registry: registry.map { [(OwnKey.registryListen.rawValue, $0.listen)] } ?? []
+        case .peers: try peerAddresses().map { [((peerListen == nil ? OwnKey.peers : .peerListen).rawValue, $0.listen)] } ?? []
         }
     }
 }

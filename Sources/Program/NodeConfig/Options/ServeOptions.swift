@@ -51,6 +51,8 @@ package struct ServeOptions {
     var files: [Setting] = []
     /// All configured settings, sorted by name.
     package var given: [Setting] = []
+    /// Why the node must not start, although each setting is valid.
+    var refusals: [AccessPolicy.Refusal] = []
     /// Warnings to log at startup.
     package var warnings: [String] = []
     /// Whether the node is configured like one of Kafka's images.
@@ -81,7 +83,7 @@ package struct ServeOptions {
         }
         var settings = ListenerSettings(effective)
         listeners = try settings.listeners()
-        warnings += try ProxySettings.apply(effective, to: &listeners)
+        try ProxySettings.apply(effective, to: &listeners)
         for listener in listeners { node.logins[ListenerName(listener.name)] = listener.login }
         node.authorization = try Authorizer.Settings.read(effective, warnings: &warnings)
         if let (listen, _) = try peerAddresses() {
@@ -99,7 +101,9 @@ package struct ServeOptions {
         if let unsafe = node.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: nil) }) {
             warnings.append("UNSAFE: \(unsafe.text); \(unsafe.remedy)")
         }
-        admin = try settings.admin()
+        let policy = try AccessPolicy(effective, hasPeerPort: try peerAddresses() != nil)
+        refusals = policy.refusals
+        admin = try settings.admin(isProtected: policy.isProtected)
         console = try ConsoleOptions(effective, listeners, admin: admin.listen, peerHosts: peers.peers.map(\.address.host))
         warnings += settings.warnings
         files = settings.files(used: listeners.compactMap(\.tls) + [peerTLS, admin.tls].compactMap(\.self))

@@ -12,6 +12,7 @@ enum EnvironmentSettings {
     private static let prefix = "MARTLET_SET_"
 
     /// - Returns: the settings, sorted by name, and the names of unknown `MARTLET_` variables.
+    /// - Throws: if an unknown variable resembles a protection.
     static func read(_ environment: [String: String]) throws(ConfigurationError) -> (settings: [Setting], unknown: [String]) {
         var settings: [Setting] = []
         var short: [Setting] = []
@@ -32,6 +33,12 @@ enum EnvironmentSettings {
                 let plain = name.dropFirst("MARTLET_".count).lowercased()
                 // MARTLET_LOG_DIR may well be meant for log files, and must not move the data.
                 guard let key = keys[plain] ?? keyOfListener(plain), ListenerSettings.canonical(key) != OwnKey.dataDir.rawValue else {
+                    let dotted = plain.replacing("_", with: ".")
+                    if !value.isEmpty, let meant = ProtectionSpellings.meant(by: dotted, among: ProtectionSpellings.all) {
+                        throw ConfigurationError(
+                            "environment variable \(name): no setting has that name; did you mean MARTLET_\(underscored(meant).uppercased())?"
+                        )
+                    }
                     unknown.append(name)
                     continue
                 }

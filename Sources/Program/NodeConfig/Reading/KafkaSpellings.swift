@@ -12,6 +12,12 @@ enum KafkaSpellings {
         }
         if given(BrokerConfigs.logDirs.name) != nil { superseded.insert(BrokerConfigs.logDir.name) }
         var added: [Setting] = []
+        // As in Kafka 3.6 to 3.9, one limit for timestamps applies in each direction that has no limit of its own.
+        if let both = given("log.message.timestamp.difference.max.ms") {
+            superseded.insert(both.key)
+            let directions = ["log.message.timestamp.before.max.ms", "log.message.timestamp.after.max.ms"]
+            added += directions.filter { given($0) == nil }.map { both.with($0, both.value) }
+        }
         // Elsewhere `port` is a mistake, and must not open a listener on all addresses.
         let listeners = given(BrokerConfigs.listeners.name)
         let advertised = given(BrokerConfigs.advertisedListeners.name)

@@ -33,8 +33,11 @@ struct CollectBundle: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The admin addresses of all nodes. Default: port 9095 of each node's host.", valueName: "host:port,..."))
     var admin: String?
 
-    @Option(help: ArgumentHelp("The file that holds the nodes' admin.token.", valueName: "file"), completion: .file())
-    var adminTokenFile: String?
+    @Option(
+        help: ArgumentHelp(
+            "The file that holds the nodes' admin token. Repeat it if each address in --admin has its own.", valueName: "file"),
+        completion: .file())
+    var adminTokenFile: [String] = []
 
     @Flag(help: "The admin ports use TLS. The command trusts and presents the same certificates as for the bootstrap servers.")
     var adminTls = false
@@ -46,12 +49,14 @@ struct CollectBundle: AsyncParsableCommand {
 
     func validate() throws {
         guard (1...60).contains(seconds) else { throw ValidationError("--seconds \(seconds): expected 1 to 60") }
-        _ = try addresses()
+        guard try [0, 1, addresses()?.count].contains(adminTokenFile.count) else {
+            throw ValidationError("--admin-token-file: expected one file, or one for each address in --admin")
+        }
     }
 
     func run() async throws {
         let access = DebugBundle.Access(
-            token: try adminTokenFile.map { try AdminToken.read($0) }, tls: adminTls ? try dialler() : nil,
+            tokens: try adminTokenFile.map { try AdminToken.read($0) }, tls: adminTls ? try dialler() : nil,
             timeout: .seconds(cluster.timeout))
         guard !FileManager.default.fileExists(atPath: file) else { throw ConfigurationError("\(file) exists: choose another --file") }
         var bundle = DebugBundle()

@@ -34,7 +34,8 @@ extension BrokerConfigs {
         "The listeners on which every connection must begin with a PROXY protocol header, v1 or v2, that gives the client's address.")
     package static let proxyProtocolTrustedAddresses = start(
         "proxy.protocol.trusted.addresses", .list, "",
-        "The addresses and ranges, such as 10.0.0.0/8, of the proxies that may connect to proxy.protocol.listeners. Empty allows all.")
+        "The addresses and ranges, such as 10.0.0.0/8, of the proxies that may connect to proxy.protocol.listeners, or * for all. "
+            + "A node with authentication or ACLs requires it.")
     package static let logDir = start("log.dir", .string, nil, "The data directory of this node.")
     /// Kafka's type is a list, but the value is read as one path, which may contain a comma.
     package static let logDirs = start(

@@ -81,9 +81,7 @@ struct AddNode: AsyncParsableCommand {
         guard let other = others.first(where: { $0.id == view.controller }) ?? others.first ?? view.brokers.first else {
             throw ValidationError("the cluster lists no nodes")
         }
-        let configs = try await client.retrying { () async throws(KafkaClientError) in try await client.nodeConfigs(other.id) }
-        let started = configs.filter { $0.configSource == ConfigSourceName.start }
-        let reported = Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
+        let reported = try await client.retrying { () async throws(KafkaClientError) in try await client.startSettings(of: other.id) }
         // Leave out the new node's own entry: its command sets its address separately.
         let peers = (reported["controller.quorum.voters"].flatMap(\.self) ?? "").split(separator: ",").filter { !$0.hasPrefix("\(node)@") }
             .joined(

@@ -139,5 +139,4 @@ enum ConfigSourceName {
     static let topic: Int8 = 1
     static let node: Int8 = 2
     static let allNodes: Int8 = 3
-    static let start: Int8 = 4
 }

@@ -47,6 +47,9 @@ struct UpgradeCluster: AsyncParsableCommand {
 
     @Flag(help: "Also restart the nodes that an unfinished upgrade has already restarted.") var fromStart = false
 
+    @Flag(help: "Skip the check of the running nodes' security settings, because you have changed them as it asked.")
+    var settingsFixed = false
+
     @Flag(help: "Check the cluster and print the commands; change nothing.") var dryRun = false
 
     @Flag(help: "Raise the feature level now, which ends the possibility of a rollback. With a way to restart nodes, after the last one.")
@@ -77,6 +80,7 @@ struct UpgradeCluster: AsyncParsableCommand {
                 throw ValidationError("--node \(stranger): the cluster has nodes \(UpgradeRun.list(all))")
             }
             let chosen = nodes.isEmpty ? all : nodes
+            if !settingsFixed { try await UpgradeSettingsCheck(client, note: Console.note).requireStartable(chosen) }
             let lines = try restart.lines(for: chosen.compactMap(view.broker))
             let file = dryRun ? nil : try UpgradeFile(locking: stateFile)
             var entry = UpgradeFile.Entry(clusterID: view.clusterID, command: restart.template)

@@ -1,0 +1,52 @@
+import ClusterMetadata
+package import KafkaClient
+import NodeConfig
+
+/// Finds the nodes that this release would refuse to start, before a rolling upgrade stops any of them.
+package struct UpgradeSettingsCheck {
+    private let client: KafkaClient
+    private let note: (String) -> Void
+
+    /// - Parameter note: gets each node that could not be checked.
+    package init(_ client: KafkaClient, note: @escaping (String) -> Void) {
+        self.client = client
+        self.note = note
+    }
+
+    package func requireStartable(_ nodes: [Int32]) async throws {
+        var refused: [(refusal: AccessPolicy.Refusal, nodes: [Int32])] = []
+        for node in nodes {
+            guard let settings = await settings(of: node) else { continue }
+            for refusal in try AccessPolicy(of: node, reported: settings).refusals {
+                if let index = refused.firstIndex(where: { $0.refusal == refusal }) {
+                    refused[index].nodes.append(node)
+                } else {
+                    refused.append((refusal, [node]))
+                }
+            }
+        }
+        guard !refused.isEmpty else { return }
+        let lines = refused.map { "  node\($0.nodes.count == 1 ? "" : "s") \(UpgradeRun.list($0.nodes)): \($0.refusal)" }
+        throw CommandRefusal(
+            (["no node was restarted, because this release would not start with their settings:"] + lines
+                + ["Change the settings on these nodes, and repeat the command with --settings-fixed"]).joined(separator: "\n"))
+    }
+
+    /// Nil if the node does not report them. An upgrade that is resumed may have left it stopped.
+    private func settings(of node: Int32) async -> [String: String?]? {
+        do throws(KafkaClientError) {
+            return try await client.startSettings(of: node)
+        } catch {
+            note("the settings of node \(node) could not be checked: \(error)")
+            return nil
+        }
+    }
+}
+
+extension KafkaClient {
+    /// The settings that a node was started with, by name; nil for a secret.
+    package func startSettings(of node: Int32) async throws(KafkaClientError) -> [String: String?] {
+        let started = try await nodeConfigs(node).filter { $0.configSource == ConfigSource.static.rawValue }
+        return Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
+    }
+}
