@@ -86,7 +86,8 @@ package struct Server {
         let consoleOptions = options.console.map { files.addFiles(of: $0, tls: tls) }
         let console = consoleOptions.map { WebConsole($0, of: options, access: adminConfiguration.access, audit: audit, logger: logger) }
         adminConfiguration.console = console
-        // The console needs no generated token, because it is a client like any other.
+        // The console is a client like any other, so only the other pages need more protection.
+        adminConfiguration.access.takesCertificates = options.admin.certificatesOpenPages
         if options.admin.generatesToken {
             adminConfiguration.access.require(generated: GeneratedAdminToken.load(from: disk, logger: logger))
         }

@@ -146,7 +146,8 @@ def test_a_bundle_has_the_dynamic_settings_and_no_query_of_a_url(new_node: Calla
     node.martlet("cluster", "configure", "log.retention.ms=1234567")
     node.martlet("cluster", "configure", "--node", "1", "max.connections=777")
     node.martlet("groups", "configure", "workers", "--config", "share.ordering=key")
-    node.martlet("debug", "bundle", "--seconds", "1", "--file", str(tmp_path / "bundle"), "--admin", f"127.0.0.1:{node.admin_port}")
+    admin = ["--admin", f"127.0.0.1:{node.admin_port}", "--admin-token-file", str(node.generated_token_file)]
+    node.martlet("debug", "bundle", "--seconds", "1", "--file", str(tmp_path / "bundle"), *admin)
     files = unpacked(tmp_path / "bundle")
     expected = {"all nodes: log.retention.ms=1234567", "node 1: max.connections=777", "topic orders: retention.ms=7654321", "group workers: share.ordering=key"}
     assert expected <= set(files["node-1/dynamic-settings.txt"].decode().splitlines())
@@ -165,6 +166,7 @@ def isolated_default_port(new_node: Callable[..., Node], tmp_path: pathlib.Path)
     node = new_node(start=False, certificates=certificates)
     node.admin_host = "SSL://127.0.0.1"
     node.admin_port = 9095
+    node.arguments = ["--set", "listener.name.admin.ssl.client.auth=required"]
     node.start()
     options = ["--seconds", "1", "--file", str(tmp_path / "bundle"), "--admin-tls", "--tls-ca", certificates.ca]
     options += ["--tls-certificate", certificates.certificate(), "--tls-key", certificates.key()]

@@ -96,22 +96,22 @@ def test_a_node_that_lacks_the_clients_listener_gets_no_leaderships(secured):
 
 def test_an_upgraded_cluster_enforces_acls_without_a_further_step(new_cluster: Callable[..., Cluster]) -> None:
     """Release 0.2.0 did not record in the metadata that its nodes had the authorizer."""
-    cluster = new_cluster(3, {"super.users": "User:ANONYMOUS", "cores": 1}, start=False)
+    cluster = new_cluster(3, {"cores": 1}, start=False)
     for node in cluster.nodes:
-        node.arguments += ENFORCING
+        node.arguments += [*ENFORCING, "--set", "super.users=User:ANONYMOUS"]
     released.V0_2.start_cluster(cluster)
     last = cluster.nodes[2]
     assert last.says("the cluster enforces ACLs")
     last.stop()
-    del last.arguments[-2:]
+    del last.arguments[-4:]
     last.launch()
     until("the node says why it is not ready", lambda: "the cluster enforces ACLs" in get(last, "/ready")[1])
     assert not last.answers(5)
 
 
 def test_a_single_node_turns_acls_off_by_restarting_without_the_authorizer(new_node):
-    node = new_node({"super.users": "User:root"}, start=False)
-    node.arguments = ENFORCING
+    node = new_node(start=False)
+    node.arguments = [*ENFORCING, "--set", "super.users=User:root"]
     node.start()
     node.martlet("topics", "create", "orders", status=1)
     node.stop()
@@ -124,7 +124,7 @@ def test_a_single_node_turns_acls_off_by_restarting_without_the_authorizer(new_n
 def test_the_log_says_whether_the_first_user_is_created(new_node, tmp_path):
     password = tmp_path / "password"
     password.write_text("secret\n")
-    node = new_node({}, start=False)
+    node = new_node({"sasl.enabled.mechanisms": "SCRAM-SHA-512"}, start=False)
     node.arguments = ["--first-user-name", "admin", "--first-user-password-file", str(password)]
     node.start()
     assert node.says("created the first user admin")

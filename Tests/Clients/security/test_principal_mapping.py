@@ -13,6 +13,7 @@ import urllib.request
 import pytest
 
 from harness import jvm
+from harness.admin import read
 from harness.certificates import Certificates
 from harness.waiting import DEADLINE
 from harness.wire import Wire
@@ -60,7 +61,5 @@ def test_a_named_group_gives_each_client_its_own_principal(new_node, tmp_path):
         Wire("localhost", node.mutual_port, security=certificates.context("Bob.B-1")) as other,
     ):
         assert one.api_versions() and other.api_versions()
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://127.0.0.1:{node.admin_port}/debug/connections", timeout=DEADLINE) as page:
-            connections = json.load(page)["connections"]
+        connections = read(node, "/debug/connections")["connections"]
     assert {"User:client", "User:bob.b-1"} <= {connection["principal"] for connection in connections}

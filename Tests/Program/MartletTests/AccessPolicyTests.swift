@@ -35,6 +35,21 @@ struct AccessPolicyTests {
         #expect(try !options(protection, "admin.token: s3cret").admin.generatesToken)
     }
 
+    @Test func onlyTheAdminPortsOwnSettingLetsCertificatesOpenIt() throws {
+        let tls = "admin-listen: SSL://0.0.0.0:1\nlisten: SSL://0.0.0.0:2\ntls: { certificate: a, ca: b }\nssl.client.auth: required"
+        #expect(try options(tls).admin.generatesToken && !options(tls).admin.certificatesOpenPages)
+        #expect(try !options(tls, "admin.token: s3cret").admin.certificatesOpenPages)
+        let own = try options(tls, "listener.name.admin.ssl.client.auth: required").admin
+        #expect(own.certificatesOpenPages && !own.generatesToken)
+    }
+
+    @Test func aLimitForOneDirectionOverridesTheTimestampDifferenceOfAnySource() throws {
+        let difference = Setting(key: "log.message.timestamp.difference.max.ms", value: "5", source: .flag("--set"))
+        let file = "log.message.timestamp: { before.max.ms: 7, after.max.ms: \(Int64.max) }"
+        let settings = try ServeOptions(places: [[difference], try ConfigFile.parse(file, path: "m.yaml")]).node.settings
+        #expect(settings["log.message.timestamp.before.max.ms"] == "7" && settings["log.message.timestamp.after.max.ms"] == "5")
+    }
+
     @Test(arguments: [("PLAINTEXT", true), ("SASL_PLAINTEXT", false)])
     func aKafkaConfigurationConsentsThroughItsControllerListener(controller: String, starts: Bool) throws {
         let kafka = try options(

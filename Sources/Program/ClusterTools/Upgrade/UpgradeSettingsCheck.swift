@@ -16,7 +16,7 @@ package struct UpgradeSettingsCheck {
     package func requireStartable(_ nodes: [Int32]) async throws {
         var refused: [(refusal: AccessPolicy.Refusal, nodes: [Int32])] = []
         for node in nodes {
-            guard let settings = await settings(of: node) else { continue }
+            guard let settings = try await settings(of: node) else { continue }
             for refusal in try AccessPolicy(of: node, reported: settings).refusals {
                 if let index = refused.firstIndex(where: { $0.refusal == refusal }) {
                     refused[index].nodes.append(node)
@@ -32,11 +32,12 @@ package struct UpgradeSettingsCheck {
                 + ["Change the settings on these nodes, and repeat the command with --settings-fixed"]).joined(separator: "\n"))
     }
 
-    /// Nil if the node does not report them. An upgrade that is resumed may have left it stopped.
-    private func settings(of node: Int32) async -> [String: String?]? {
+    /// Nil if the node does not respond. That stops the upgrade, unless an earlier run has left the node stopped.
+    private func settings(of node: Int32) async throws(KafkaClientError) -> [String: String?]? {
         do throws(KafkaClientError) {
             return try await client.startSettings(of: node)
         } catch {
+            guard error.code == nil else { throw error }
             note("the settings of node \(node) could not be checked: \(error)")
             return nil
         }

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 
 /// The admin port's address, and who may access more than its health endpoints.
@@ -14,22 +15,30 @@ package struct AdminOptions {
     package var metricsAreOpen = false
     /// `admin.security=open-console`
     package var consoleIsOpen = false
-    /// Whether the node authenticates or authorizes its clients.
-    fileprivate var isProtected = false
-
-    /// Whether the node must generate a token, because other programs on its machine could otherwise get around the clients' protection.
-    package var generatesToken: Bool { isProtected && !isOpen && token == nil && !asksForCertificates }
+    /// Whether a client certificate opens the pages. On a protected node that needs the port's own `ssl.client.auth`, because a user
+    /// whom the ACLs deny has a certificate too.
+    package var certificatesOpenPages = false
+    /// Whether the node must generate a token, because its users could otherwise get around the clients' protection.
+    package var generatesToken = false
 
     package var asksForCertificates: Bool { tls.map { $0.policy.peerCertificate != .none } ?? false }
 }
 
 extension ListenerSettings {
-    /// The admin port reveals who consumes what, and from where. If other machines can reach it, it therefore requires a token or a client
-    /// certificate, unless `admin.security` is `open`.
     /// - Parameter isProtected: whether the node authenticates or authorizes its clients.
     func admin(isProtected: Bool) throws(ConfigurationError) -> AdminOptions {
+        var options = try configuredAdmin()
+        let isRestricted = isProtected && !options.isOpen
+        let hasOwnClientAuth = settings[Self.key(BrokerConfigs.sslClientAuth.name, of: "ADMIN")] != nil
+        options.certificatesOpenPages = options.asksForCertificates && (hasOwnClientAuth || !isRestricted)
+        options.generatesToken = isRestricted && options.token == nil && !options.certificatesOpenPages
+        return options
+    }
+
+    /// The admin port reveals who consumes what, and from where. If other machines can reach it, it therefore requires a token or a client
+    /// certificate, unless `admin.security` is `open`.
+    private func configuredAdmin() throws(ConfigurationError) -> AdminOptions {
         var options = AdminOptions()
-        options.isProtected = isProtected
         options.token = try adminToken()
         options.tokenFile = settings[OwnKey.adminTokenFile.rawValue]?.value
         let security = settings[OwnKey.adminSecurity.rawValue]

@@ -83,7 +83,7 @@ package struct ServeOptions {
         }
         var settings = ListenerSettings(effective)
         listeners = try settings.listeners()
-        try ProxySettings.apply(effective, to: &listeners)
+        warnings += try ProxySettings.apply(effective, to: &listeners)
         for listener in listeners { node.logins[ListenerName(listener.name)] = listener.login }
         node.authorization = try Authorizer.Settings.read(effective, warnings: &warnings)
         if let (listen, _) = try peerAddresses() {

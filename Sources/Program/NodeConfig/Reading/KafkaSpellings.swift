@@ -12,12 +12,6 @@ enum KafkaSpellings {
         }
         if given(BrokerConfigs.logDirs.name) != nil { superseded.insert(BrokerConfigs.logDir.name) }
         var added: [Setting] = []
-        // As in Kafka 3.6 to 3.9, one limit for timestamps applies in each direction that has no limit of its own.
-        if let both = given("log.message.timestamp.difference.max.ms") {
-            superseded.insert(both.key)
-            let directions = ["log.message.timestamp.before.max.ms", "log.message.timestamp.after.max.ms"]
-            added += directions.filter { given($0) == nil }.map { both.with($0, both.value) }
-        }
         // Elsewhere `port` is a mistake, and must not open a listener on all addresses.
         let listeners = given(BrokerConfigs.listeners.name)
         let advertised = given(BrokerConfigs.advertisedListeners.name)
@@ -38,5 +32,14 @@ enum KafkaSpellings {
             if advertised != nil || advertisedHost != nil { superseded.insert("advertised.port") }
         }
         return place.filter { !superseded.contains($0.key) } + added
+    }
+
+    /// As in Kafka 3.6 to 3.9, one limit for timestamps applies in each direction that no source has limited.
+    /// - Parameter settings: those of all sources, by canonical key.
+    static func splitTimestampLimit(in settings: inout [String: Setting]) {
+        guard let both = settings.removeValue(forKey: "log.message.timestamp.difference.max.ms") else { return }
+        for key in ["log.message.timestamp.before.max.ms", "log.message.timestamp.after.max.ms"] {
+            if settings[key].map({ Int64($0.value) == .max }) ?? true { settings[key] = both.with(key, both.value) }
+        }
     }
 }

@@ -16,6 +16,7 @@ struct SettingReader {
             }
             settings.merge(given) { stronger, _ in stronger }
         }
+        KafkaSpellings.splitTimestampLimit(in: &settings)
         self.settings = settings
     }
 

@@ -102,7 +102,12 @@ package struct AccessPolicy {
         }
         let clientAuth = BrokerConfigs.sslClientAuth.name
         if !listeners.usesTLS, value(clientAuth)?.lowercased() == "required" {
-            refuse(clientAuth, without: "a TLS listener", "add one to listen, for instance SSL://0.0.0.0:9093")
+            let isForAdmin = value(OwnKey.adminListen.rawValue)?.uppercased().hasPrefix("SSL:") == true
+            let remedy =
+                isForAdmin
+                ? "for the admin port, rename it to \(ListenerSettings.key(clientAuth, of: "ADMIN"))"
+                : "add one to listen, for instance SSL://0.0.0.0:9093"
+            refuse(clientAuth, without: "a TLS listener", remedy)
         }
         for name in listeners.clients where !listeners.usesTLS(name) {
             let key = ListenerSettings.key(clientAuth, of: name)
