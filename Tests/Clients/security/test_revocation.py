@@ -258,6 +258,17 @@ def test_an_outdated_or_incomplete_file_admits_nobody_until_the_operator_accepts
         wait_for_problems(node)
 
 
+def test_an_acceptance_that_is_left_in_place_admits_no_revoked_key_later(node: Node, lists: pathlib.Path) -> None:
+    replace(lists, revocation_list(ROOT, [THIEF], number=9))
+    restart(node, "--accept-revocation-lists")
+    replace(lists, revocation_list(ROOT, [], number=8))
+    restart(node, "--accept-revocation-lists")
+    assert not serves(node, THIEF) and node.says("first start once without it")
+    restart(node)
+    restart(node, "--accept-revocation-lists")
+    assert serves(node, THIEF)
+
+
 def test_a_complete_list_replaces_its_deltas_and_can_end_a_hold(node: Node, lists: pathlib.Path) -> None:
     replace(lists, revocation_list(ROOT, [], number=8) + revocation_list(ROOT, [THIEF], number=9, base=8))
     until("the delta is in use", lambda: not serves(node, THIEF))

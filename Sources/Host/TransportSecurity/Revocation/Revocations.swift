@@ -40,14 +40,15 @@ package final class Revocations: Sendable {
     /// Reads the lists; blocks on the disk. Call ``start()`` once the certificates are read.
     /// - Parameters:
     ///   - all: all of the node's certificate files.
-    ///   - forgets: whether the files replace the saved lists, whatever they contain.
+    ///   - accepts: whether the operator asks that the files replace the saved lists, whatever they contain.
     ///   - voters: returns those of the metadata.
     /// - Returns: nil if the node has no lists.
     package init?(
-        of all: [TLSFiles], forgets: Bool, node: NodeID, environment: any NodeEnvironment, voters: @escaping @Sendable () -> [NodeID]
+        of all: [TLSFiles], accepts: Bool, node: NodeID, environment: any NodeEnvironment, voters: @escaping @Sendable () -> [NodeID]
     ) throws(TLSProblem) {
         guard !all.isEmpty else { return nil }
-        let saved = SavedRevocations(environment)
+        let saved = try SavedRevocations(environment, accepts: accepts)
+        let forgets = saved.areReplaced
         let ledger = forgets ? RevocationLedger() : try saved.load()
         let file = RevocationFiles.follow(all)
         _ = try file?.current.get()

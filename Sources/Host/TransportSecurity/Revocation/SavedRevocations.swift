@@ -4,15 +4,31 @@ import Environment
 struct SavedRevocations: Sendable {
     private static let listsPath = "revocation-lists"
     private static let withheldPath = "revocation-lists.withheld"
+    /// Exists from a start with `accept-revocation-lists` until the next start without it.
+    private static let acceptedPath = "revocation-lists.accepted"
     private static let bytesMax = 256 << 20
     private static let subject = JobSubject.named("the saved revocation lists")
 
     private let environment: any NodeEnvironment
     private let watch: JobWatch
+    /// Whether the files in `tls.crl` replace the saved lists at this start.
+    let areReplaced: Bool
 
-    init(_ environment: any NodeEnvironment) {
+    /// Blocks.
+    /// - Parameter accepts: the setting `accept-revocation-lists`. It counts for one start, so that a node whose operator has forgotten it
+    ///   admits no revoked key later.
+    init(_ environment: any NodeEnvironment, accepts: Bool) throws(TLSProblem) {
         self.environment = environment
         watch = environment.watchStateFile()
+        do throws(DiskError) {
+            let wasUsed = try environment.disk.exists(Self.acceptedPath)
+            if wasUsed, !accepts { try environment.disk.remove(Self.acceptedPath) }
+            areReplaced = accepts && !wasUsed
+        } catch {
+            throw TLSProblem("the saved revocation lists cannot be opened: \(error)")
+        }
+        guard accepts, !areReplaced else { return }
+        environment.log(.warning, "accept-revocation-lists has no effect, because the last start had it too: first start once without it")
     }
 
     /// Blocks.
@@ -32,6 +48,7 @@ struct SavedRevocations: Sendable {
                     try environment.disk.replace(path, with: lists.flatMap(\.der))
                 }
             }
+            if areReplaced { try environment.disk.replace(Self.acceptedPath, with: []) }
             watch.noteSuccess(of: Self.subject)
             return true
         } catch {

@@ -168,7 +168,8 @@ extension OwnKey {
         "Give up acknowledged data that is damaged, missing or impossible to apply, if no other node can repair it. Use it for one start.")
     package static let acceptRevocationLists = Self(
         "accept-revocation-lists", .flag, standard: "false", allowed: "true or false",
-        "Forget the saved revocation lists, and use tls.crl as it is, even if it is older or revokes most nodes. Use it for one start.")
+        "Forget the saved revocation lists, and use tls.crl as it is, even if it is older or revokes most nodes. It counts only if the previous start did not have it."
+    )
     package static let joinOnly = Self(
         "join-only", .flag, standard: "true with peers or peer-listen, except in place of a Kafka image", allowed: "true or false",
         "With an empty data directory, wait for an existing cluster or for martlet cluster init. If false, empty peers bootstrap one "

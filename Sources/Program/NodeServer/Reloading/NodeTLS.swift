@@ -32,7 +32,7 @@ struct NodeTLS: Sendable {
         let id = options.node.id
         let listed = options.peers.others(than: id).map(\.node) + [id]
         let revocations = try Revocations(
-            of: uses.map(\.files), forgets: options.acceptsRevocationLists, node: id, environment: environment
+            of: uses.map(\.files), accepts: options.acceptsRevocationLists, node: id, environment: environment
         ) {
             registration.source.withLock { $0 }?.metadata.current.shards?.replicas ?? listed
         }
