@@ -32,6 +32,12 @@ struct ListenerTests {
         #expect(options.listeners[2].security == .tls(expected))
     }
 
+    @Test func anIPv6AddressNeedsNoBracketsBeforeItsPort() throws {
+        let value = "A://fd00::5:9092,B://:::9092,C://fd00::5,fd00::1:5,::1:19092"
+        let addresses = try ListenAddress.list(Setting(key: "advertised", value: value, source: .flag("--advertised")), portNeeded: false)
+        #expect(addresses.map(\.address.description) == ["[fd00::5]:9092", "[::]:9092", "[fd00::5]:0", "[fd00::1:5]:0", "[::1]:19092"])
+    }
+
     @Test func theProxyProtocolIsExpectedOnlyOnTheNamedListeners() throws {
         let listen = "listen: PLAINTEXT://0.0.0.0:1,SSL://0.0.0.0:2\ntls.certificate: a\n"
         let open = try options(listen + "proxy.protocol.listeners: ssl")

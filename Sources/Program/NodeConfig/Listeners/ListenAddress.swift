@@ -1,3 +1,5 @@
+import Authorization
+
 /// An address in a setting: `HOST:PORT`, or Kafka's `NAME://HOST:PORT`, where NAME is a listener's name.
 package struct ListenAddress: Hashable {
     /// The listener's name, in upper case as in Kafka. Nil if none was given.
@@ -47,13 +49,20 @@ package struct ListenAddress: Hashable {
             self.name = name.uppercased()
             text = text[separator.upperBound...]
             // In Kafka, an empty host means all interfaces.
-            if text.hasPrefix(":") { text = "0.0.0.0" + text }
+            if text.lastIndex(of: ":") == text.startIndex { text = "0.0.0.0" + text }
         }
         if let address = HostPort(text) {
             self.address = address
             return
         }
-        // More than one colon without brackets is an IPv6 address.
+        // Kafka needs no brackets around an IPv6 address, as in `PLAINTEXT://$POD_IP:9092`.
+        if let colon = text.lastIndex(of: ":"), name != nil || portNeeded || IPAddress(String(text)) == nil,
+            IPAddress(String(text[..<colon])) != nil, let address = HostPort("[\(text[..<colon])]\(text[colon...])")
+        {
+            self.address = address
+            return
+        }
+        // Any other text with more than one colon is an IPv6 address.
         guard !portNeeded, !text.isEmpty, !text.contains(":") || text.count(where: { $0 == ":" }) > 1, !text.contains("[") else {
             return nil
         }

@@ -39,7 +39,7 @@ extension ServeOptions {
 
     private func addresses(of port: NodePort) throws(ConfigurationError) -> [(setting: String, address: HostPort)] {
         switch port {
-        case .clients: listeners.map { (OwnKey.listen.rawValue, $0.address) }
+        case .clients: listeners.map { (listeners.count == 1 ? OwnKey.listen.rawValue : "listener \($0.name)", $0.address) }
         case .admin: [(OwnKey.adminListen.rawValue, admin.listen)]
         case .registry: registry.map { [(OwnKey.registryListen.rawValue, $0.listen)] } ?? []
         case .peers: try peerAddresses().map { [((peerListen == nil ? OwnKey.peers : .peerListen).rawValue, $0.listen)] } ?? []
