@@ -84,8 +84,10 @@ import Testing
         #expect(try string([3, 0xC3, 0xA9], true) == "é")
         #expect(try string([0xFF, 0xFF], false) == nil)
         #expect(try string([0], true) == nil)
-        #expect(throws: ProtocolError.invalidUTF8) { try string([2, 0xC3], true) }
-        #expect(throws: ProtocolError.invalidUTF8) { try string([4, 0xED, 0xA0, 0x80], true) }
+        #expect(try string([4, 0x42, 0xFC, 0x72], true) == "B\u{FFFD}r")
+        // As in Java, these two differ.
+        #expect(try string([4, 0xED, 0xA0, 0x80], true) == "\u{FFFD}")
+        #expect(try string([4, 0xFF, 0xFF, 0xFF], true) == "\u{FFFD}\u{FFFD}\u{FFFD}")
         #expect(throws: ProtocolError.invalidLength(-2)) { try string([0xFF, 0xFE], false) }
         #expect(throws: ProtocolError.truncated) { try string([0xFF, 0xFF, 0xFF, 0xFF, 0x0F, 1], true) }
     }

@@ -13,7 +13,7 @@ public enum ProtocolError: Error, Hashable, Sendable {
     case tooMuchMemory
     /// A null in a field that is not nullable in this version.
     case unexpectedNull
-    /// A string that is not UTF-8.
+    /// A string that is not UTF-8, and is longer than ``DecodingLimits/stringBytesMax`` once its invalid bytes are replaced.
     case invalidUTF8
     /// A varint with more bytes or bits than its type allows.
     case varintTooLong

@@ -14,6 +14,26 @@ extension String {
         }
     }
 
+    /// Creates a string as Kafka does, with U+FFFD in place of invalid bytes.
+    ///
+    /// Java replaces an encoded surrogate with one character, and Swift with one for each byte. Names that Kafka keeps apart would then be
+    /// equal, so this follows Java.
+    @inline(never)
+    init(replacingInvalidUTF8 bytes: UnsafeRawBufferPointer) {
+        var kept: [UInt8] = []
+        var rest = bytes[...]
+        while let byte = rest.popFirst() {
+            guard byte == 0xED, let second = rest.first, (0xA0...0xBF).contains(second) else {
+                kept.append(byte)
+                continue
+            }
+            rest.removeFirst()
+            if let third = rest.first, UTF8.isContinuation(third) { rest.removeFirst() }
+            kept.append(0xFF)
+        }
+        self.init(decoding: kept, as: UTF8.self)
+    }
+
     private static func isASCII(_ bytes: UnsafeRawBufferPointer) -> Bool {
         var position = 0
         while bytes.count - position >= 8 {

@@ -59,7 +59,10 @@ extension WireReader {
         let start = try take(length)
         guard length <= limits.stringBytesMax else { throw .invalidLength(length) }
         let bytes = UnsafeRawBufferPointer(start: base + start, count: length)
-        guard let string = String(strictUTF8: bytes) else { throw .invalidUTF8 }
+        if let string = String(strictUTF8: bytes) { return string }
+        // C and .NET programs send names in their locale's encoding, and binary metadata with their offsets.
+        let string = String(replacingInvalidUTF8: bytes)
+        guard string.utf8.count <= limits.stringBytesMax else { throw .invalidUTF8 }
         return string
     }
 
