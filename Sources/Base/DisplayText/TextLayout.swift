@@ -17,7 +17,7 @@ package enum TextLayout {
     package static func problems(_ problems: [(text: String, remedy: String)], note: String?) -> [String] {
         var lines: [String] = []
         if let note { lines.append(note) }
-        if problems.isEmpty { lines.append(note == nil ? "all is well" : "all is well as far as could be checked") }
+        if problems.isEmpty { lines.append(note == nil ? "all is well" : "no problem was found, but the check is incomplete") }
         for (place, problem) in problems.enumerated() {
             lines.append("\(place + 1). \(problem.text.plain())")
             lines.append("   -> \(problem.remedy.plain())")

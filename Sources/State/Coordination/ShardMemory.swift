@@ -28,6 +28,8 @@ public final class ShardMemory<Size: Footprint> {
     private var counted = OwnedBytes()
     /// The request that was admitted last. A new name gets its owner from it when it is first counted.
     private var admitted: (name: String, user: String?)?
+    /// What the last rejected request needed.
+    private var rejectedBytes = 0
     package let budget: CoordinatorBudget
     private let rejected: (_ user: String, _ limit: String, _ reason: String) -> Void
 
@@ -50,8 +52,11 @@ public final class ShardMemory<Size: Footprint> {
     public subscript(_ name: String) -> Size? { entries[name]?.size }
 
     package func usage(as limit: StoredLimit) -> LimitUsage {
-        limit.usage(largestUser: counted.largest, total: bytes, of: bytesMax, in: "a coordinator shard")
+        limit.usage(largestUser: counted.largest, total: bytes, of: bytesMax, in: "a coordinator shard").reached(ifNoRoomFor: rejectedBytes)
     }
+
+    /// The usage of the budget that this shard shares with the node's others.
+    package func nodeUsage(as limit: StoredLimit) -> LimitUsage { budget.usage(as: limit).reached(ifNoRoomFor: rejectedBytes) }
 
     /// Whether `growth` more bytes may be kept under the name. A request that adds nothing is always admitted.
     /// - Parameters:
@@ -70,6 +75,7 @@ public final class ShardMemory<Size: Footprint> {
             let reason =
                 "'\(name.prefix(bytesMax: 200))' needs \(needed) more bytes, but \(who) already has \(own) and \(place) "
                 + "\(used.total) of \(limit) (\(setting); one user may have half)"
+            rejectedBytes = needed
             rejected(who, setting, reason)
             return false
         }

@@ -54,6 +54,8 @@ def test_idle_transactional_ids_warn_first_and_keep_no_consumer_out(new_node: Ne
         assert "limit_near" in status and "bytes of transactional ids" in status and "transactional.id.expiration.ms" in status
 
         assert next(code for name in names if (code := init_producer(wire, name))) == POLICY_VIOLATION
+        until("the limit counts as reached", lambda: "limit_near" not in node.martlet("cluster", "status"), pause=0.2)
+        assert "it rejects new transactional ids: one user of the node has reached its limit" in node.martlet("cluster", "status")
         join(wire, "billing", "t", [0], user_data=bytes(100_000))
 
     node.stop()

@@ -449,7 +449,7 @@ def test_users_see_and_do_what_their_rules_allow(page: Page, new_node: Callable[
     node.martlet("acls", "add", "alice", "--allow", "describe", "--topic", "salaries")
     page.goto(address(node, "cluster"))
     log_in(page, {"User": "alice", "Password": "secret"})
-    expect(page.get_by_text("All is well as far as could be checked.")).to_be_visible()
+    expect(page.get_by_text("No problem was found, but the check is incomplete.")).to_be_visible()
     expect(page.get_by_text("own problems and states were not checked")).to_be_visible()
     page.goto(address(node, "topics"))
     expect(rows(page, "Topics").get_by_role("link")).to_have_text(["news", "salaries"])

@@ -71,7 +71,7 @@ struct ClusterReportTests {
         survey.view.reveal(.with { $0.errorCode = .clusterAuthorizationFailed })
         survey.bootstrapAccounts = [NodeAccount()]
         let report = ClusterReport(survey)
-        #expect(report.isWell && !report.isComplete && report.lines[0] == "cluster c  controller unknown")
+        #expect(report.problems.isEmpty && !report.isComplete && report.lines[0] == "cluster c  controller unknown")
         #expect(report.nodes.map(\.id) == [1, 2, 3] && report.nodes.allSatisfy { $0.leads == nil && $0.problem == nil })
     }
 
@@ -137,11 +137,11 @@ struct ClusterReportTests {
         var survey = view([])
         survey.responses = [1: .account(NodeAccount()), 2: .account(NodeAccount())]
         let report = ClusterReport(survey)
-        #expect(report.isWell && report.hasOnlyWarnings && !report.isComplete)
+        #expect(!report.isWell && report.hasOnlyWarnings && !report.isComplete)
         #expect(report.nodes.map(\.state) == ["unknown", "unknown"])
         #expect(report.nodesThatMayStop.isEmpty && report.refusal(toStop: 1) == .incompleteReport)
         #expect(report.refusal(toStop: 7) == .incompleteReport)
-        #expect(report.lines.last == "all is well as far as could be checked")
+        #expect(report.lines.last == "no problem was found, but the check is incomplete")
         survey.responses = [1: response(of: 1), 2: response(of: 2)]
         #expect(ClusterReport(survey).isComplete)
     }

@@ -85,8 +85,8 @@ struct DiagnosisTests {
         var withheld = facts()
         for id in Int32(1)...3 { withheld.nodes[id] = answer(id) { $0.node = nil } }
         let diagnosis = Diagnosis(withheld)
-        #expect(diagnosis.isWell && diagnosis.note != nil)
-        #expect(diagnosis.lines.last == "all is well as far as could be checked")
+        #expect(!diagnosis.isWell && diagnosis.findings.isEmpty && diagnosis.note != nil)
+        #expect(diagnosis.lines.last == "no problem was found, but the check is incomplete")
     }
 
     @Test func aBootstrapFailureIsReportedWithARemedy() {

@@ -46,6 +46,14 @@ package struct LimitUsage: Sendable, Equatable {
 
     package var ratio: Double { max > 0 ? Double(used) / Double(max) : 1 }
 
+    /// The same usage, which counts as reached while it is high and a request like the last rejected one would still not fit. A limit on
+    /// bytes rejects requests before its last byte is used.
+    package func reached(ifNoRoomFor rejected: Int) -> LimitUsage {
+        var usage = self
+        if ratio >= Self.warningRatio, used + rejected > max { usage.isReached = true }
+        return usage
+    }
+
     package var problem: NodeProblem? {
         if isReached {
             let text = "it \(limit.effect): \(holder) has reached its limit of \(max) \(limit.unit)"
@@ -56,9 +64,11 @@ package struct LimitUsage: Sendable, Equatable {
         return NodeProblem(.limitNear, text, remedy: limit.remedy)
     }
 
-    /// The highest usage of each limit, sorted by name. Of equal ones, the first counts.
+    /// The highest usage of each limit, sorted by name. One that is reached counts as higher, and of equal ones the first.
     package static func highest(of usages: [LimitUsage]) -> [LimitUsage] {
-        let byName = Dictionary(usages.map { ($0.limit.name, $0) }) { $1.ratio > $0.ratio ? $1 : $0 }
+        let byName = Dictionary(usages.map { ($0.limit.name, $0) }) {
+            ($1.isReached == $0.isReached ? $1.ratio > $0.ratio : $1.isReached) ? $1 : $0
+        }
         return byName.values.sorted { $0.limit.name < $1.limit.name }
     }
 }

@@ -26,7 +26,12 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
     func handle(_ operation: DescribeNode, _ request: Request, respond: @escaping (DescribeClusterResponse) -> Void) {
         var response = DescribeClusterResponse()
         response.clusterId = "\(cluster.metadata.clusterID)"
-        if accessControl.access(of: request).allowsOnCluster(.describe) { describe(cluster.metadata, in: &response) }
+        let access = accessControl.access(of: request)
+        if access.allowsOnCluster(.describe) {
+            let image = cluster.metadata
+            describe(image, in: &response)
+            response.hiddenTopics = Int32(clamping: image.topicNamesInOrder.count { !access.shows(.topic, $0) })
+        }
         respond(response)
     }
 

@@ -36,8 +36,8 @@ enum CoordinatorLimits {
         }
         usages += groupShards.map { $0.memory.usage(as: shardGroupMemory) }
         usages += transactionShards.map { $0.memory.usage(as: shardTransactionMemory) }
-        if let shard = groupShards.first { usages.append(shard.memory.budget.usage(as: nodeGroupMemory)) }
-        if let shard = transactionShards.first { usages.append(shard.memory.budget.usage(as: nodeTransactionMemory)) }
+        usages += groupShards.map { $0.memory.nodeUsage(as: nodeGroupMemory) }
+        usages += transactionShards.map { $0.memory.nodeUsage(as: nodeTransactionMemory) }
         return LimitUsage.highest(of: usages)
     }
 }

@@ -129,6 +129,17 @@ public struct NodeAccount: Hashable, Sendable {
     public var securityProblems: [Int32: [Problem]] = [:]
     /// How many entries the node has dropped from ``refusals`` since it started.
     public var refusalsDropped: Int64 = 0
+    /// How many topics this client may not describe. Zero for releases up to 0.8.0.
+    var hiddenTopics = 0
+
+    /// Why this client cannot judge the whole cluster; nil if it can.
+    package var blindSpot: String? {
+        guard node != nil else {
+            return "the nodes' own problems and states were not checked: that needs Martlet nodes, and Describe on the cluster"
+        }
+        guard hiddenTopics > 0 else { return nil }
+        return "\(hiddenTopics == 1 ? "1 topic was" : "\(hiddenTopics) topics were") not checked: that needs Describe on all topics"
+    }
 
     public init() {}
 }
@@ -178,6 +189,7 @@ extension KafkaConnection {
             account.securityProblems[problem.nodeId, default: []].append(
                 .init(kind: problem.kind, text: problem.text, remedy: problem.remedy))
         }
+        account.hiddenTopics = Int(response.hiddenTopics)
         account.refusalsDropped = response.refusalsDropped
         account.metadataVoters = response.metadataVoters
         account.shardsWithoutLeader = Int(response.shardsWithoutLeader)

@@ -70,7 +70,7 @@ function survival(survives) {
 
 /** @param {ClusterPage} page */
 function verdict({ isWell, isComplete, findings, report }) {
-  if (isWell && !isComplete) return notice("good", h("strong", {}, "All is well as far as could be checked."));
+  if (!isComplete && !findings.length && !report.problems.length) return notice("warn", h("strong", {}, "No problem was found, but the check is incomplete."));
   if (isWell) return notice("good", h("strong", {}, "All is well."), " Every node responds, every partition is fully replicated, and nothing is stuck.");
   // The doctor's findings include the report's problems, but they arrive with a later update.
   const shown = findings.length ? findings : report.problems.map(({ text, remedy }) => ({ what: text, advice: remedy }));

@@ -22,7 +22,7 @@ package struct Diagnosis: Encodable, Equatable {
     /// What was not checked, because the nodes did not report their own problems.
     package private(set) var note: String?
 
-    package var isWell: Bool { findings.isEmpty }
+    package var isWell: Bool { findings.isEmpty && note == nil }
 
     package init(_ facts: DoctorFacts) {
         if judgeLostMajority(facts) { return }

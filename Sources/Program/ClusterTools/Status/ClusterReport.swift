@@ -99,13 +99,13 @@ package struct ClusterReport: Encodable, Equatable {
     var survives: Survival?
     /// The command that would let the cluster survive more, and what that gains; nil if there is none.
     var advice: String?
-    /// True if there are no problems.
+    /// True if the report is complete, and has no problems.
     package var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
     package var hasOnlyWarnings: Bool
     /// The nodes of which any one may be stopped now. Empty if the report is not complete.
     package var nodesThatMayStop: [Int32] = []
-    /// False if the nodes did not report their own problems, so that there may be more than are listed.
+    /// False if the user may not see everything, so that there may be more than are listed.
     package var isComplete: Bool
     /// What was not checked; nil if the report is complete.
     var note: String?
@@ -116,7 +116,7 @@ package struct ClusterReport: Encodable, Equatable {
         let verdict = HealthVerdict(facts)
         problems = verdict.problems
         survives = verdict.survival
-        isWell = verdict.isWell
+        isWell = verdict.isWell && survey.note == nil
         hasOnlyWarnings = verdict.hasOnlyWarnings
         isComplete = survey.note == nil
         note = survey.note

@@ -38,12 +38,11 @@ struct ClusterSurvey {
         return (nodes.filter { $0 == view.controller } + nodes.filter { $0 != view.controller }).compactMap(account)
     }
 
-    /// What the verdict leaves out because a node responded without reporting on itself; nil if none did.
+    /// What the verdict leaves out, because the user may not see it or a node was not reached; nil if it is complete.
     var note: String? {
         let accounts = accounts
-        guard accounts.allSatisfy({ $0.node != nil }), !(view.isSingleAddress && accounts.isEmpty) else {
-            return "the nodes' own problems and states were not checked: that needs Martlet nodes, and Describe on the cluster"
-        }
+        let reports = view.isSingleAddress && accounts.isEmpty ? [NodeAccount()] : accounts
+        if let blindSpot = reports.compactMap(\.blindSpot).first { return blindSpot }
         let unseen = Set(accounts.flatMap { $0.hears ?? [] }).subtracting(accounts.compactMap(\.node)).sorted()
         guard view.isSingleAddress, !unseen.isEmpty else { return nil }
         return

@@ -51,6 +51,6 @@ struct Doctor: AsyncParsableCommand {
                     clusterID: diagnosis.clusterID, nodes: diagnosis.nodes, findings: diagnosis.findings))
         case .table: for line in diagnosis.lines { Console.line(line) }
         }
-        if !diagnosis.isWell { throw ExitCode(1) }
+        if !diagnosis.isWell { throw diagnosis.findings.isEmpty ? ClusterStatus.incomplete : ExitCode(1) }
     }
 }

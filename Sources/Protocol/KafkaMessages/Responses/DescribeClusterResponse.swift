@@ -70,6 +70,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var securityProblems: [SecurityProblem] = []
     /// All versions, tag 10031.
     public var refusalsDropped: Int64 = 0
+    /// All versions, tag 10032.
+    public var hiddenTopics: Int32 = 0
     /// All versions, tag 10040.
     public var archiveFlushWaiting: Int32 = -1
     /// All versions, tag 10041.
@@ -172,6 +174,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 for _ in 0..<securityProblemsCount { self.securityProblems.append(try SecurityProblem(from: &reader, version: version)) }
             case 10031:
                 self.refusalsDropped = try reader.int64()
+            case 10032:
+                self.hiddenTopics = try reader.int32()
             case 10040:
                 self.archiveFlushWaiting = try reader.int32()
             case 10041:
@@ -245,6 +249,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasSecurityProblems { tags += 1 }
         let hasRefusalsDropped = self.refusalsDropped != 0
         if hasRefusalsDropped { tags += 1 }
+        let hasHiddenTopics = self.hiddenTopics != 0
+        if hasHiddenTopics { tags += 1 }
         let hasArchiveFlushWaiting = self.archiveFlushWaiting != -1
         if hasArchiveFlushWaiting { tags += 1 }
         let hasArchiveFlushed = !self.archiveFlushed.isEmpty
@@ -369,6 +375,11 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasRefusalsDropped {
             let mark = writer.beginTag(10031)
             writer.int64(self.refusalsDropped)
+            writer.endTag(mark)
+        }
+        if hasHiddenTopics {
+            let mark = writer.beginTag(10032)
+            writer.int32(self.hiddenTopics)
             writer.endTag(mark)
         }
         if hasArchiveFlushWaiting {

@@ -21,7 +21,8 @@ struct ClusterStatus: AsyncParsableCommand {
         discussion: """
             Prints "all is well" if the cluster would survive the loss of any one node as configured, and nothing is stuck. Otherwise \
             it lists each problem with what to do. Exits with status 1 if something is unavailable or degraded. A warning, such as a \
-            drained node or an application's problem, leaves the exit status at 0.
+            drained node or an application's problem, leaves the exit status at 0. Status 3 means that \
+            the command could not check everything: it needs Describe on the cluster and on all topics.
 
             With --may-stop, the exit status says only whether that node may be stopped now. Problems that cost no redundancy, such as \
             a stalled mirror, then do not count. martlet cluster upgrade waits for the same problems as --may-stop any. \
@@ -32,6 +33,9 @@ struct ClusterStatus: AsyncParsableCommand {
               until martlet cluster status --may-stop 2 >/dev/null; do sleep 1; done
               martlet cluster status --output json
             """)
+
+    /// The exit status if nothing serious was found, but not everything was checked.
+    static let incomplete = ExitCode(3)
 
     @OptionGroup var cluster: ClusterOptions
 
@@ -58,6 +62,7 @@ struct ClusterStatus: AsyncParsableCommand {
             throw ExitCode(1)
         }
         if mayStop == nil, !report.hasOnlyWarnings { throw ExitCode(1) }
+        if !report.isComplete { throw Self.incomplete }
     }
 
     /// A node that waits for a majority closes every connection, so retries would only delay its explanation.

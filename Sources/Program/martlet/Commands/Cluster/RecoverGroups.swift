@@ -144,10 +144,26 @@ struct RecoverGroups: AsyncParsableCommand {
         }
         let partitions = orphans.map { Place(name: Self.name(ofPartition: $0), isRecovered: false) }
         guard topic.isEmpty else { return partitions }
-        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
-        guard account.shardsWithoutLeader > 0 else { return partitions }
-        let problem = "no leader in \(account.shardsWithoutLeader.counting("shard"))"
+        let shards = try await leaderlessShards(client)
+        guard shards > 0 else { return partitions }
+        let problem = "no leader in \(shards.counting("shard"))"
         return [Place(name: "coordinators", isRecovered: false, problem: problem)] + partitions
+    }
+
+    /// The most that any voter knows of. As with partitions, one node may still name a leader that has gone, and a node that does not vote
+    /// may merely be cut off.
+    private func leaderlessShards(_ client: KafkaClient) async throws -> Int {
+        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
+        let first = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        var counts: [Int] = []
+        for voter in first.metadataVoters where view.broker(voter) != nil {
+            do throws(KafkaClientError) {
+                counts.append(try await client.connection(to: .node(voter)).account().shardsWithoutLeader)
+            } catch {
+                Console.note("the list may be incomplete, because node \(voter) did not respond: \(error)")
+            }
+        }
+        return counts.max() ?? first.shardsWithoutLeader
     }
 
     /// A node may still name a leader that has stepped down or lost its disk, so the partitions' in-sync replicas are asked too.
@@ -184,6 +200,7 @@ struct RecoverGroups: AsyncParsableCommand {
         for selection in topic { named.formUnion(try await selection.places(client)) }
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        if topic.isEmpty, let blindSpot = account.blindSpot { throw CommandRefusal(blindSpot) }
         let all = Self.partitions(in: view, voters: account.formerReplicas)
         return topic.isEmpty ? all : all.filter { named.contains($0.key) }
     }

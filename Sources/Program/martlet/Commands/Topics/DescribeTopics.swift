@@ -12,7 +12,7 @@ struct DescribeTopics: AsyncParsableCommand {
         discussion: """
             START is the log start offset. END is the offset that the next record gets. SIZE is the size of one replica.
             For compacted topics, DIRTY is the data not yet compacted, and SAVED is what compaction has removed since the leader's \
-            node started.
+            node started. The settings need DescribeConfigs on the topic, and the sizes need Describe on the cluster.
 
             EXAMPLES
               martlet topics describe orders
@@ -48,7 +48,7 @@ struct DescribeTopics: AsyncParsableCommand {
         var id: String?
         var `internal`: Bool
         var partitions: [Partition]
-        /// Nil if the server does not report them.
+        /// Nil if the server does not report them to this user.
         var configs: [String: String?]?
         /// See ``InheritedSettings``.
         var inheritedConfigs: [String: String]?
@@ -102,7 +102,12 @@ struct DescribeTopics: AsyncParsableCommand {
             let shown = all.filter { allConfigs || $0.configSource == ConfigSourceName.topic || ($0.configSource < 0 && !$0.isDefault) }
             return (Dictionary(shown.map { ($0.name, $0.value) }) { first, _ in first }, InheritedSettings.among(all))
         } catch {
-            guard case .unsupported = error else { throw error }
+            switch error {
+            case .unsupported: Console.note("\(name): this server does not report topic settings")
+            case .refused(.topicAuthorizationFailed, _, _):
+                Console.note("\(name): the settings are not shown, because that needs DescribeConfigs on the topic")
+            default: throw error
+            }
             return nil
         }
     }
@@ -112,7 +117,6 @@ struct DescribeTopics: AsyncParsableCommand {
         for (key, value) in (description.configs ?? [:]).sorted(by: { $0.key < $1.key }) {
             Console.line("  \(key) = \(value ?? "(hidden)")")
         }
-        if description.configs == nil { Console.line("  (this server does not report topic settings)") }
         func list(_ nodes: [Int32]) -> String { nodes.isEmpty ? "-" : nodes.map(String.init).joined(separator: ",") }
         let isCompacted = description.partitions.contains { $0.compaction != nil }
         func size(_ bytes: Int64?) -> String { bytes.map(ByteSize.rounded) ?? "-" }
