@@ -333,6 +333,18 @@ def test_a_list_that_revokes_all_nodes_waits_for_their_new_certificates(new_clus
     assert first.martlet("consume", "orders").split()[0] == "kept"
 
 
+def test_a_list_that_revokes_two_of_three_nodes_is_refused_by_all(new_cluster: Callable[..., Cluster], certificates: Certificates) -> None:
+    lists = certificates.directory.parent / "lists"
+    shutil.copy(certificates.directory / "crl.pem", lists)
+    cluster = new_cluster(3, {"tls.crl": lists}, certificates)
+    for number in (2, 3):
+        certificates.make("revoke", f"node-{number}")
+    replace(lists, (certificates.directory / "crl.pem").read_bytes())
+    assert all(node.says("would cut this node off from the majority") for node in cluster.nodes)
+    cluster.nodes[0].kill()
+    cluster.nodes[1].martlet("topics", "create", "orders", "--replication-factor", "1")
+
+
 def test_a_list_takes_effect_while_the_certificates_cannot_be_reloaded(node: Node, certificates: Certificates, lists: pathlib.Path) -> None:
     thief = Certificate("thief", ROOT)
     link = connect(node, pki.presenting(pki.identity(lists.parent, [thief])))

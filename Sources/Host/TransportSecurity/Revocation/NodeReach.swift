@@ -17,8 +17,10 @@ struct NodeReach {
         // After a start, a list that may be meant for all nodes waits until their certificates are known.
         let distrustsUnknown = wasWithheld || (revokesOwn && RevocationList.fault(of: own, in: current) == nil)
         let revoked = voters.filter { $0 != node && ((paths[$0] == nil && distrustsUnknown) || isRevoked($0, by: candidate)) }
-        let keepsMajority = (voters.count - revoked.count) * 2 > voters.count
-        guard revoked.count + (revokesOwn ? 1 : 0) > 1, !keepsMajority, revoked.contains(where: { !isRevoked($0, by: current) }) else {
+        let revokedCount = revoked.count + (revokesOwn ? 1 : 0)
+        let revokedVoters = voters.contains(node) ? revokedCount : revoked.count
+        let keepsMajority = (voters.count - revokedVoters) * 2 > voters.count
+        guard revokedCount > 1, !keepsMajority, revoked.contains(where: { !isRevoked($0, by: current) }) else {
             return nil
         }
         let names = revoked.sorted().map { "\($0)" }.joined(separator: ", ")
