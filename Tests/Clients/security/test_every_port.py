@@ -1,5 +1,6 @@
 """A cluster is secured by the manual's shortest way, with every feature on. No port or path shows anything to a stranger or a denied user."""
 
+import base64
 import json
 import os
 import pathlib
@@ -33,8 +34,8 @@ DENIED = Login(SCRAM_512, "mallory", "secret")
 
 
 def leaks(response: str, request: str = "") -> list[str]:
-    """The secrets in a response, other than those that the request has named."""
-    return [secret for secret in SECRETS if secret in response and secret not in request]
+    """The secrets in a response, other than those that the request has named. The console returns values in base64."""
+    return [secret for secret in SECRETS if secret not in request and (secret in response or base64.b64encode(secret.encode()).decode() in response)]
 
 
 @pytest.fixture(scope="module")
