@@ -2,24 +2,17 @@
 
 import json
 import os
-import pathlib
 import subprocess
-import urllib.error
-import urllib.request
 from collections.abc import Callable, Iterator
 
 import pytest
 from confluent_kafka import KafkaError, KafkaException
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient
 
-from adapters.java import Java
-from harness import released, roundtrip
-from harness.certificates import Certificates
+from harness import released
 from harness.cluster import Cluster
-from harness.logins import SCRAM_512, Login
-from harness.node import NODES, Node, binary, free_ports
-from harness.records import fresh
-from harness.secured_cluster import ADMIN, ALICE, AUTHORIZER, ENFORCING, Machine, SecuredCluster, get
+from harness.node import NODES, binary, free_ports
+from harness.secured_cluster import ALICE, ENFORCING, SecuredCluster, get
 from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes(seconds=40)
