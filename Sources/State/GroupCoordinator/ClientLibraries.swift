@@ -23,14 +23,14 @@ package struct ClientTraits: OptionSet, Sendable {
     /// Members find a new coordinator within their session timeout, so their group need not wait longer (``ReconnectionWait``).
     package static var reconnectsPromptly: Self { Self(rawValue: 1 << 4) }
     /// Other calls are retried on the new coordinator or leader, so they need no relay either. The admin client of kafka-python keeps a
-    /// coordinator for its whole life, and that of aiokafka repeats no request.
+    /// coordinator for its whole life, that of aiokafka repeats no request, and franz-go does not repeat OffsetDelete.
     package static var retriesElsewhere: Self { Self(rawValue: 1 << 5) }
     /// Metadata omits an unresponsive node sooner than Kafka does. librdkafka would discard that broker but keep it in its cache of
     /// coordinators, and transactional producers and admin clients would hang (confluentinc/librdkafka#5511).
     package static var toleratesEarlyUnlisting: Self { Self(rawValue: 1 << 6) }
     /// Metadata omits a stopped node at once, as after Kafka's controlled shutdown.
     package static var skipsStoppedNodes: Self { Self(rawValue: 1 << 7) }
-    /// Two nodes may list the same transaction, so no node waits for a paused one.
+    /// Two nodes may list the same transaction, so no node waits for a paused one. kafka-python and Sarama keep the duplicates.
     package static var toleratesDuplicateListings: Self { Self(rawValue: 1 << 8) }
     /// A new connection with the same client id does not show that a member is alive, so its group need not wait for it.
     package static var connectsAllTheTime: Self { Self(rawValue: 1 << 9) }
@@ -67,7 +67,7 @@ extension ClientTraits {
     private static var held: Self { [.toleratesHeldHeartbeats, .toleratesHeldStaticHeartbeats] }
     private static var notLibrdkafka: Self { [.retriesOffsetFetch, .toleratesEarlyUnlisting, .neverHalfCloses, .toleratesOneBroker] }
 
-    /// A client has the traits of all rows that match. `test_heartbeats.py` tests the held heartbeats with the real libraries.
+    /// A client has the traits of all rows that match. `Tests/client-traits.txt` names the test that proves each of them.
     private static let table: [Row] = [
         // Java's tools retry every listed node until their timeout, and join the nodes' lists without removing duplicates.
         Row(
@@ -86,13 +86,14 @@ extension ClientTraits {
         // Their members refresh the coordinator after any error. `kgo` is franz-go, which may send its name only on its first connection.
         Row(
             names: ["kgo", "kafka-python", "aiokafka"], clientIDs: ["kgo", "kafka-python-*", "aiokafka-*"],
-            traits: [following, notLibrdkafka, .toleratesDuplicateListings, .dropsStaleCommits]),
-        Row(names: ["kgo"], clientIDs: ["kgo"], traits: .retriesElsewhere),
+            traits: [following, notLibrdkafka, .dropsStaleCommits]),
+        // franz-go lists transactions by their ids, and aiokafka cannot list them.
+        Row(names: ["kgo", "aiokafka"], clientIDs: ["kgo", "aiokafka-*"], traits: .toleratesDuplicateListings),
         // Older versions of the Python libraries are not tested with held heartbeats.
         Row(names: ["kafka-python"], since: [3, 0, 12], traits: held),
         Row(clientIDs: ["aiokafka-*"], since: [0, 14, 0], traits: held),
         // Sarama's members rejoin after NOT_COORDINATOR. One with nothing to commit retries its coordinator while that is listed.
-        Row(names: ["sarama"], clientIDs: ["sarama"], traits: [notLibrdkafka, .toleratesDuplicateListings, .skipsStoppedNodes]),
+        Row(names: ["sarama"], clientIDs: ["sarama"], traits: [notLibrdkafka, .skipsStoppedNodes]),
         // kafka-go's members rejoin too, on new connections. Its clients on one machine share an id.
         Row(clientIDs: ["*(github.com/segmentio/kafka-go)"], traits: [notLibrdkafka, .reconnectsPromptly, .connectsAllTheTime]),
         // KafkaJS's members rejoin too.

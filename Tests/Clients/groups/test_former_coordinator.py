@@ -13,7 +13,7 @@ from kafka.errors import NoError
 from harness import health
 from harness.cluster import Cluster
 from harness.waiting import DEADLINE, until
-from harness.wire import NOT_COORDINATOR, OBSERVER, Wire, string
+from harness.wire import NOT_COORDINATOR, Wire, string
 
 pytestmark = pytest.mark.sleeps(seconds=15)
 
@@ -76,9 +76,9 @@ def test_aiokafka_reads_a_group_whose_coordinator_moves_after_the_lookup(cluster
 def test_the_version_of_aiokafka_names_a_coordinator_change_for_each_partition(cluster: Cluster) -> None:
     """Its consumer reads no other error, and would take an empty response for a group without offsets."""
     other = next(node for node in cluster.nodes if node is not cluster.coordinator("idle"))
-    # Nothing is forwarded for this client id, as for the members of aiokafka.
     with Wire(other.host, other.port) as wire:
-        response = wire.call(9, 3, string("idle") + struct.pack(">i", 1) + string("orders") + struct.pack(">ii", 1, 0), client_id=OBSERVER)
+        wire.refuse_relay()  # Nothing is forwarded for the members of aiokafka either.
+        response = wire.call(9, 3, string("idle") + struct.pack(">i", 1) + string("orders") + struct.pack(">ii", 1, 0))
     response.i32()
     topics = response.array(lambda: (response.string(), response.array(lambda: (response.i32(), response.i64(), response.string(), response.i16()))))
     assert [(name, [partition[3] for partition in partitions]) for name, partitions in topics] == [("orders", [NOT_COORDINATOR])]

@@ -23,6 +23,9 @@ HERE = pathlib.Path(__file__).resolve().parents[1]
 LIBRARIES = ["confluent", "kafka-python", "aiokafka", "sarama", "kafka-go", "java"]
 """The libraries whose members are tested."""
 
+ON_REQUEST = [library for library, variable in (("franz-go", "MARTLET_FRANZ_GO"), ("kafkajs", "MARTLET_KAFKAJS")) if os.environ.get(variable)]
+"""The libraries that Debian and PyPI lack, if this run has them (see the README)."""
+
 MODULES = {"confluent": "confluent", "kafka-python": "kafkapython", "aiokafka": "aio"}
 PACKAGES = {"member": "members", "transform": "transformers"}
 
@@ -33,6 +36,10 @@ def command(library: str, kind: str = "member") -> list[str]:
         return [sys.executable, "-m", f"{PACKAGES[kind]}.{MODULES[library]}"]
     if library in jvm.RELEASES:
         return jvm.command(library, kind)
+    if library == "franz-go":
+        return [os.environ["MARTLET_FRANZ_GO"], kind]
+    if library in ("kcat", "martlet"):
+        return [sys.executable, "-m", "members.tool", library]
     if library == "kafkajs":
         return ["node", str(HERE / "members" / "kafkajs.js")]
     return [program("sarama-client" if library == "sarama" else "kafkago-client"), kind]

@@ -95,6 +95,7 @@ class Site:
         """All batches as they are stored, with transaction markers. Empty while no bootstrap server leads the partition."""
         for host, port in (address.rsplit(":", 1) for address in self.address.split(",")):
             with Wire(host, int(port)) as wire:
+                wire.refuse_relay()
                 found, (error, _, offset) = [], wire.list_offset(topic, partition, -2)
                 while not error:
                     error, _, data = wire.fetch(topic, partition, offset, max_wait_ms=0)

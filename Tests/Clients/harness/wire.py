@@ -9,7 +9,7 @@ from harness.waiting import DEADLINE
 
 REQUEST_TIMED_OUT, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, TOPIC_ALREADY_EXISTS, NOT_CONTROLLER = 7, 14, 15, 16, 36, 41
 OBSERVER = "kgo"
-"""The client id of a known library gets a node's own view: no request is relayed, and an unresponsive node is omitted early."""
+"""The client id of a known library gets Metadata that omits an unresponsive node early."""
 
 
 class CoordinatorMoved(AssertionError):
@@ -147,6 +147,10 @@ class Wire:
         assert r.i16() == 0
         return {k: (low, high) for k, low, high in r.array(lambda: (r.i16(), r.i16(), r.i16()))}
 
+    def refuse_relay(self) -> None:
+        """Names Martlet's library in ApiVersions v3, so that this node responds for itself instead of forwarding to a leader or coordinator."""
+        assert self.call(18, 3, b"\0" + b"\x08martlet" + b"\x021" + b"\0").i16() == 0
+
     def metadata(self, topics: list[str] | None) -> dict:
         """Metadata v4 without auto-creation; None asks for all topics."""
         names = b"\xff\xff\xff\xff" if topics is None else struct.pack(">i", len(topics)) + b"".join(map(string, topics))
@@ -229,7 +233,7 @@ class Wire:
     def list_offset(self, topic: str, partition: int, timestamp: int) -> tuple[int, int, int]:
         """ListOffsets v1: error code, timestamp and offset; timestamp -1 asks for the end, -2 for the beginning."""
         body = struct.pack(">i", -1) + struct.pack(">i", 1) + string(topic) + struct.pack(">iiq", 1, partition, timestamp)
-        r = self.call(2, 1, body, OBSERVER)
+        r = self.call(2, 1, body)
         return r.array(lambda: (r.string(), r.array(lambda: (r.i32(), r.i16(), r.i64(), r.i64()))))[0][1][0][1:]
 
     def init_producer_id(self) -> tuple[int, int]:

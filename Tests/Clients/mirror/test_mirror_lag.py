@@ -30,6 +30,7 @@ def test_offset_lookups_do_not_take_the_copied_part_for_the_whole(new_node: Call
     link.source.write(topic, 1)
     link.create("--rate", "100000")
     with Wire(target.host, target.port) as wire:
+        wire.refuse_relay()
         link.wait("the copy begins", lambda: wire.fetch(topic, 0, 0)[2])
         assert wire.list_offset(topic, 0, -1)[2] == RECORDS + 1
         assert wire.list_offset(topic, 0, before_last)[0] == LEADER_NOT_AVAILABLE

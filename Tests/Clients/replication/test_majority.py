@@ -81,6 +81,7 @@ def test_the_last_node_is_read_and_nobody_writes_until_others_are_back(new_clust
 
     # Who writes is told so at once; its library tries again for as long as it was told to.
     with Wire(survivor.host, survivor.port) as wire:
+        wire.refuse_relay()
         began = time.monotonic()
         assert wire.produce("t", 0, batch([b"x"]))[0] == NOT_ENOUGH_REPLICAS
         assert time.monotonic() - began < 1

@@ -23,10 +23,15 @@ import Testing
         }
     }
 
-    @Test(arguments: ["kafka-python-3.0.12", "aiokafka-0.14.0", "sarama", "kafkajs", "app@host (github.com/segmentio/kafka-go)"])
+    @Test(arguments: ["kafka-python-3.0.12", "aiokafka-0.14.0", "kgo", "sarama", "kafkajs", "app@host (github.com/segmentio/kafka-go)"])
     func aLibraryThatIsNotKnownToRetryItsAdminCallsKeepsTheRelay(clientID: String) {
         let traits = ClientTraits(software: nil, clientID: clientID)
         #expect(traits.contains(.retriesOffsetFetch) && !traits.contains(.retriesElsewhere))
+    }
+
+    @Test(arguments: ["apache-kafka-java", "kafka-python", "sarama"])
+    func aLibraryThatJoinsTheListsOfAllNodesGetsNoDuplicates(name: String) {
+        #expect(!traits(name, "3.0.12").contains(.toleratesDuplicateListings))
     }
 
     @Test func heartbeatsAreHeldFromTheOldestTestedVersion() {
