@@ -16,7 +16,7 @@ from harness.records import fresh
 from harness.waiting import DEADLINE
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-ENFORCING = ["--set", f"authorizer.class.name={AUTHORIZER}"]
+ENFORCING = ["--set", f"authorizer.class.name={AUTHORIZER}", "--set", "super.users=User:admin"]
 ADMIN, ALICE = Login(SCRAM_512, "admin", "first secret"), Login(SCRAM_512, "alice", "secret")
 
 
@@ -60,7 +60,6 @@ class SecuredCluster:
             "peers": ",".join(f"{other}@127.0.0.{10 + other}:{self.peer_port}" for other in (1, 2, 3)),
             "tls": f"{{certificate: {made.certificate(name)}, key: {made.key(name)}, ca: {made.ca}}}",
             "first-user": f"{{name: admin, password-file: {self.password}}}",
-            "super.users": "User:admin",
             "limits.groups.shards": 2,
             "cores": 1,
             **self.config(f"127.0.0.{10 + number}"),

@@ -91,7 +91,7 @@ def test_an_upgraded_cluster_enforces_acls_without_a_further_step(new_cluster: C
     """Release 0.2.0 did not record in the metadata that its nodes had the authorizer."""
     cluster = new_cluster(3, {"cores": 1}, start=False)
     for node in cluster.nodes:
-        node.arguments += [*ENFORCING, "--set", "super.users=User:ANONYMOUS"]
+        node.arguments += ENFORCING
     released.V0_2.start_cluster(cluster)
     last = cluster.nodes[2]
     assert last.says("the cluster enforces ACLs")
@@ -104,7 +104,7 @@ def test_an_upgraded_cluster_enforces_acls_without_a_further_step(new_cluster: C
 
 def test_a_single_node_turns_acls_off_by_restarting_without_the_authorizer(new_node):
     node = new_node(start=False)
-    node.arguments = [*ENFORCING, "--set", "super.users=User:root"]
+    node.arguments = ENFORCING
     node.start()
     node.martlet("topics", "create", "orders", status=1)
     node.stop()
