@@ -23,8 +23,11 @@ struct KnownClientID {
     var traits: ClientTraits?
 
     mutating func remember(_ clientID: String?, from frame: ByteBuffer) {
-        let length = 2 + (clientID?.utf8.count ?? 0)
-        guard let slice = frame.getBytes(at: frame.readerIndex + Self.fixedBytes, length: length) else { return }
+        // The text is longer than its bytes if they are not UTF-8.
+        let start = frame.readerIndex + Self.fixedBytes
+        guard let length: Int16 = frame.getInteger(at: start), let slice = frame.getBytes(at: start, length: 2 + max(0, Int(length))) else {
+            return
+        }
         self.clientID = clientID
         bytes = slice
         traits = nil
