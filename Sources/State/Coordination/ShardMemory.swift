@@ -28,8 +28,8 @@ public final class ShardMemory<Size: Footprint> {
     private var counted = OwnedBytes()
     /// The request that was admitted last. A new name gets its owner from it when it is first counted.
     private var admitted: (name: String, user: String?)?
-    /// What the last rejected request needed.
-    private var rejectedBytes = 0
+    /// What the last request needed that each limit has rejected.
+    private var rejectedBytes = (shard: 0, node: 0)
     package let budget: CoordinatorBudget
     private let rejected: (_ user: String, _ limit: String, _ reason: String) -> Void
 
@@ -52,11 +52,12 @@ public final class ShardMemory<Size: Footprint> {
     public subscript(_ name: String) -> Size? { entries[name]?.size }
 
     package func usage(as limit: StoredLimit) -> LimitUsage {
-        limit.usage(largestUser: counted.largest, total: bytes, of: bytesMax, in: "a coordinator shard").reached(ifNoRoomFor: rejectedBytes)
+        limit.usage(largestUser: counted.largest, total: bytes, of: bytesMax, in: "a coordinator shard").reached(
+            ifNoRoomFor: rejectedBytes.shard)
     }
 
     /// The usage of the budget that this shard shares with the node's others.
-    package func nodeUsage(as limit: StoredLimit) -> LimitUsage { budget.usage(as: limit).reached(ifNoRoomFor: rejectedBytes) }
+    package func nodeUsage(as limit: StoredLimit) -> LimitUsage { budget.usage(as: limit).reached(ifNoRoomFor: rejectedBytes.node) }
 
     /// Whether `growth` more bytes may be kept under the name. A request that adds nothing is always admitted.
     /// - Parameters:
@@ -67,7 +68,7 @@ public final class ShardMemory<Size: Footprint> {
         let entry = entries[name]
         let owner = entry?.owner ?? user
         let unowned = entry?.owner == nil ? entry?.size.bytes ?? 0 : 0
-        func fits(_ used: (own: Int, total: Int), in place: String, _ limit: Int, setting: String) -> Bool {
+        func fits(_ used: (own: Int, total: Int), in place: String, _ limit: Int, setting: String, _ lastRejected: inout Int) -> Bool {
             let own = used.own + unowned
             let who = owner ?? "its user"
             let needed = growth + (leavesHeadroom && own + growth > limit / 64 ? limit / 64 : 0)
@@ -75,12 +76,17 @@ public final class ShardMemory<Size: Footprint> {
             let reason =
                 "'\(name.prefix(bytesMax: 200))' needs \(needed) more bytes, but \(who) already has \(own) and \(place) "
                 + "\(used.total) of \(limit) (\(setting); one user may have half)"
-            rejectedBytes = needed
+            lastRejected = needed
             rejected(who, setting, reason)
             return false
         }
-        guard fits(counted.usage(of: owner), in: "the coordinator shard", bytesMax, setting: "limits.memory.shard-bytes-max"),
-            fits(budget.usage(of: owner), in: "the node's coordinators", budget.bytesMax, setting: "limits.memory.bytes-max")
+        guard
+            fits(
+                counted.usage(of: owner), in: "the coordinator shard", bytesMax, setting: "limits.memory.shard-bytes-max",
+                &rejectedBytes.shard),
+            fits(
+                budget.usage(of: owner), in: "the node's coordinators", budget.bytesMax, setting: "limits.memory.bytes-max",
+                &rejectedBytes.node)
         else { return false }
         admitted = (name, user)
         return true

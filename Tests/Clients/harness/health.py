@@ -23,8 +23,8 @@ def doctor(bootstrap: str, *options: str, timeout: int = 20) -> dict:
     done = subprocess.run(command, capture_output=True, text=True, timeout=60)
     assert done.stderr == "", done.stderr
     found = json.loads(done.stdout)
-    assert done.returncode == (0 if found["isWell"] else 1)
-    assert found["isWell"] == (found["findings"] == [])
+    assert done.returncode == (1 if found["findings"] else 0 if found["isComplete"] else 3)
+    assert found["isWell"] == (done.returncode == 0)
     return found
 
 

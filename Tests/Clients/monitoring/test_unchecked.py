@@ -32,6 +32,9 @@ def test_a_verdict_is_well_only_with_the_permissions_that_it_names(secured: Node
             assert not report["isWell"] and not report["isComplete"]
         for command in ("cluster recover", "cluster check-backup 1"):
             assert "Describe on" in as_alice(secured, command, 1)
+        if "all topics" in missing:
+            for command in ("cluster drain 1", "cluster remove-node 1 --dry-run", "cluster upgrade --command true --dry-run"):
+                assert missing in as_alice(secured, command, 1)
         acls(secured, "add", "alice", "--allow", "describe", *acl)
     for command in ("cluster status", "doctor", "cluster recover", "cluster check-backup 1"):
         as_alice(secured, command, 0)

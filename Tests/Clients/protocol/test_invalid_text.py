@@ -2,6 +2,7 @@
 
 import pathlib
 import random
+import socket
 import struct
 import subprocess
 from collections.abc import Callable
@@ -14,7 +15,7 @@ from harness.wire import Wire, string
 
 pytestmark = pytest.mark.computes
 
-OFFSET_COMMIT = 8
+OFFSET_COMMIT, API_VERSIONS = 8, 18
 SEED = 1
 DECODER = """
 class Decode {
@@ -52,6 +53,10 @@ def test_invalid_bytes_become_the_same_text_as_in_java(new_node: Callable[..., N
             assert wire.committed("billing", "orders", [0])[0][1].encode().hex() == expected, f"seed {SEED}: {text.hex()}"
         with pytest.raises((EOFError, ConnectionError)):
             commit(wire, b"\xff" * 11_000)
+    with socket.create_connection((node.host, node.port), DEADLINE) as link:
+        header = struct.pack(">hhih", API_VERSIONS, 0, 1, 11_000) + b"\xff" * 11_000
+        link.sendall(struct.pack(">i", len(header)) + header)
+        assert link.recv(1) == b"", "a client id that outgrows Kafka's strings"
     assert node.answers(DEADLINE)
 
 

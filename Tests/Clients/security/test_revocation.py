@@ -264,6 +264,7 @@ def test_an_acceptance_that_is_left_in_place_admits_no_revoked_key_later(node: N
     replace(lists, revocation_list(ROOT, [], number=8))
     restart(node, "--accept-revocation-lists")
     assert not serves(node, THIEF) and node.says("first start once without it")
+    assert "once without --accept-revocation-lists, and then once with it" in wait_for_problems(node, "revocation_list_refused")
     restart(node)
     restart(node, "--accept-revocation-lists")
     assert serves(node, THIEF)

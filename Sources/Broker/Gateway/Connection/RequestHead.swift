@@ -62,6 +62,7 @@ struct RequestHead {
         do throws(ProtocolError) {
             return try WireReader.open(frame) { reader throws(ProtocolError) in
                 reader.limits.elementsMax = taggedFieldsMax
+                reader.limits.stringBytesMax = DecodingLimits.kafkaStringBytesMax
                 let header = try RequestHeader.read(from: &reader)
                 return (header, frame.readableBytes - reader.bytesLeft)
             }

@@ -155,7 +155,7 @@ extension Revocations: Reloadable {
             return NodeProblem(
                 .revocationListRefused, "\(subject): \(faults.joined(separator: "; "))",
                 remedy: "give the node all current lists, and new certificates to the nodes before you revoke theirs. If the file is "
-                    + "right, for example because a CA is retired, restart the node once with --accept-revocation-lists")
+                    + "right, for example because a CA is retired, \(saved.acceptanceAdvice)")
         }
         let today = TLSTrial.now
         guard let expired = offered.first(where: { $0.nextUpdate ?? today < today }), let end = expired.nextUpdate else { return nil }

@@ -13,6 +13,8 @@ struct SavedRevocations: Sendable {
     private let watch: JobWatch
     /// Whether the files in `tls.crl` replace the saved lists at this start.
     let areReplaced: Bool
+    /// How the operator makes the node accept `tls.crl` as it is.
+    let acceptanceAdvice: String
 
     /// Blocks.
     /// - Parameter accepts: the setting `accept-revocation-lists`. It counts for one start, so that a node whose operator has forgotten it
@@ -20,6 +22,10 @@ struct SavedRevocations: Sendable {
     init(_ environment: any NodeEnvironment, accepts: Bool) throws(TLSProblem) {
         self.environment = environment
         watch = environment.watchStateFile()
+        acceptanceAdvice =
+            accepts
+            ? "restart the node once without --accept-revocation-lists, and then once with it"
+            : "restart the node once with --accept-revocation-lists"
         do throws(DiskError) {
             let wasUsed = try environment.disk.exists(Self.acceptedPath)
             if wasUsed, !accepts { try environment.disk.remove(Self.acceptedPath) }
@@ -64,7 +70,7 @@ struct SavedRevocations: Sendable {
         } catch {
             throw TLSProblem(
                 "the data directory's copy of the revocation lists cannot be read: \(error). Check that tls.crl is complete and "
-                    + "current, and start the node once with --accept-revocation-lists")
+                    + "current, and \(acceptanceAdvice)")
         }
     }
 }

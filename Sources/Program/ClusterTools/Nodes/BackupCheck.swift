@@ -36,7 +36,7 @@ package struct BackupCheck: Encodable, Equatable, Sendable {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
         try view.requireDirectListener()
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
-        if account.node != nil, let blindSpot = account.blindSpot { throw .invalid(blindSpot) }
+        try await client.requireAllTopics()
         var inSync: [TopicPartition: [Int32]] = [:]
         for topic in view.topics {
             // Without a leader, every running replica is listed as in sync, even an emptied one.

@@ -33,6 +33,12 @@ extension KafkaClient {
         }
     }
 
+    /// Throws if the cluster reports that it hides topics from this user, for commands that must consider every partition.
+    package func requireAllTopics() async throws(KafkaClientError) {
+        let account = try await retrying { () async throws(KafkaClientError) in try await self.connection(to: .any).account() }
+        if account.node != nil, let blindSpot = account.blindSpot { throw .invalid(blindSpot) }
+    }
+
     /// The layout as the controller sees it, without the nodes' states, which cost a request per node.
     package func layout() async throws(KafkaClientError) -> ClusterLayout {
         try await retrying { () async throws(KafkaClientError) in try await self.layoutOnce() }

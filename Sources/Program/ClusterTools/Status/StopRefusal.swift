@@ -7,7 +7,7 @@ package enum StopRefusal: Equatable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .incompleteReport: "cannot tell whether a node may be stopped: not all nodes' problems were checked"
+        case .incompleteReport: "cannot tell whether a node may be stopped: not all nodes and topics were checked"
         case .unlisted(let node): "the cluster does not list node \(node)"
         // The Helm chart's restarts.sh matches the first words.
         case .problem(let node, let text): "do not stop node \(node): \(text)"

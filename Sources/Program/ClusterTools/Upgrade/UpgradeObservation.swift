@@ -102,8 +102,6 @@ extension UpgradeObservation {
             change = "node \(node) does not report its status: it is not a Martlet node, or this user lacks Describe on the cluster"
         } else if response.account.node != node || response.view.clusterID != clusterID {
             change = "a different node, or a node of another cluster, responds at the address of node \(node)"
-        } else if let blindSpot = response.account.blindSpot {
-            change = blindSpot
         } else if response.state == .leaving {
             change = "node \(node) is leaving the cluster"
         } else if let newcomer = response.view.brokers.first(where: { !nodes.contains($0.id) }) {

@@ -9,9 +9,10 @@ struct Doctor: AsyncParsableCommand {
             Run it where the clients run. It connects to the given addresses, then to each node at its advertised address, and \
             checks names, ports, TLS, authentication and clocks. It also lists every problem that martlet cluster status does. It \
             changes nothing. It waits at most 5 seconds for each response, or less with --timeout. Exits with status 0 if all is \
-            well, and with 1 if something needs attention.
+            well, with 1 if something needs attention, and with 3 if it found nothing but could not check everything.
 
-            It works with any server that speaks the Kafka protocol. Only Martlet reports clocks and the connections between nodes.
+            It works with any server that speaks the Kafka protocol. Only Martlet's nodes report their problems, clocks and \
+            connections, so the best status for another server is 3.
 
             EXAMPLES
               martlet doctor

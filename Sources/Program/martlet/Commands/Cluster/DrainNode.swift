@@ -40,6 +40,7 @@ struct DrainNode: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
+            try await client.requireAllTopics()
             do {
                 try await client.preflight(note: Console.note) { [node] layout throws(CommandRefusal) in try Self.check(node, layout) }
             } catch KafkaClientError.refused(.clusterAuthorizationFailed, _, _) {

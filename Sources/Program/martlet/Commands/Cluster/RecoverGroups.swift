@@ -85,6 +85,7 @@ struct RecoverGroups: AsyncParsableCommand {
         let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
         if let advice = target.advice { Console.note(advice) }
         let places: [Place]
+        var unchecked: [String] = []
         if let lost = target.lost, !mode.execute || !topic.isEmpty {
             let copy = lost.survivor.map { "; node \($0) has the most complete copy" } ?? ""
             let problem = "has lost its majority with the disks of nodes \(lost.emptied.abridged)\(copy)"
@@ -94,17 +95,18 @@ struct RecoverGroups: AsyncParsableCommand {
         } else {
             let client = KafkaClient(bootstrap: target.addresses, options: options)
             do {
-                places = mode.execute ? try await recover(client) : try await leaderless(client)
+                places = mode.execute ? try await recover(client) : try await leaderless(client, unchecked: &unchecked)
             } catch {
                 await client.close()
                 throw error
             }
             await client.close()
         }
+        for reason in Set(unchecked).sorted() { Console.note("the list may be incomplete, because \(reason)") }
         switch output {
         case .json: try Console.json(places)
         case .table:
-            if places.isEmpty { Console.line("everything has a leader") }
+            if places.isEmpty { Console.line(unchecked.isEmpty ? "everything has a leader" : "nothing without a leader was found") }
             for place in places { Console.line("\(place.name): \(place.text)") }
             if !places.isEmpty, !mode.execute {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
@@ -122,6 +124,7 @@ struct RecoverGroups: AsyncParsableCommand {
             Console.note("stop all transactional producers before you recover: their open transactions may have lost records")
         }
         if places.contains(where: { !$0.isRecovered || $0.problem != nil }) { throw ExitCode(1) }
+        if !unchecked.isEmpty { throw ClusterStatus.incomplete }
     }
 
     private func markRestored(_ paths: [String]) throws {
@@ -135,16 +138,17 @@ struct RecoverGroups: AsyncParsableCommand {
         Console.note("when all data directories are marked, start the nodes, and then restart all transactional producers")
     }
 
-    private func leaderless(_ client: KafkaClient) async throws -> [Place] {
-        var orphans = try await findOrphans(client)
+    /// - Parameter unchecked: gets the reason for each node whose view is missing.
+    private func leaderless(_ client: KafkaClient, unchecked: inout [String]) async throws -> [Place] {
+        var orphans = try await findOrphans(client, unchecked: &unchecked)
         if !orphans.isEmpty {
             // An election, or replicas that have just caught up, must not look like a loss.
             try await Task.sleep(for: .milliseconds(1500))
-            orphans = try await findOrphans(client).filter(Set(orphans).contains)
+            orphans = try await findOrphans(client, unchecked: &unchecked).filter(Set(orphans).contains)
         }
         let partitions = orphans.map { Place(name: Self.name(ofPartition: $0), isRecovered: false) }
         guard topic.isEmpty else { return partitions }
-        let shards = try await leaderlessShards(client)
+        let shards = try await leaderlessShards(client, unchecked: &unchecked)
         guard shards > 0 else { return partitions }
         let problem = "no leader in \(shards.counting("shard"))"
         return [Place(name: "coordinators", isRecovered: false, problem: problem)] + partitions
@@ -152,22 +156,23 @@ struct RecoverGroups: AsyncParsableCommand {
 
     /// The most that any voter knows of. As with partitions, one node may still name a leader that has gone, and a node that does not vote
     /// may merely be cut off.
-    private func leaderlessShards(_ client: KafkaClient) async throws -> Int {
+    private func leaderlessShards(_ client: KafkaClient, unchecked: inout [String]) async throws -> Int {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
         let first = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        if view.isSingleAddress { unchecked.append("a single-address listener shows only one node's view") }
         var counts: [Int] = []
         for voter in first.metadataVoters where view.broker(voter) != nil {
             do throws(KafkaClientError) {
                 counts.append(try await client.connection(to: .node(voter)).account().shardsWithoutLeader)
             } catch {
-                Console.note("the list may be incomplete, because node \(voter) did not respond: \(error)")
+                unchecked.append("node \(voter) did not respond: \(error)")
             }
         }
         return counts.max() ?? first.shardsWithoutLeader
     }
 
     /// A node may still name a leader that has stepped down or lost its disk, so the partitions' in-sync replicas are asked too.
-    private func findOrphans(_ client: KafkaClient) async throws -> [TopicPartition] {
+    private func findOrphans(_ client: KafkaClient, unchecked: inout [String]) async throws -> [TopicPartition] {
         var partitions = try await selection(client)
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
         let replicas = Set(partitions.values.flatMap(\.inSync))
@@ -176,7 +181,7 @@ struct RecoverGroups: AsyncParsableCommand {
         for (node, result) in await MergedListing(client).send(request, to: nodes) {
             switch result {
             case .success(let response): Self.clearLeaders(in: &partitions, unknownTo: node, whoseViewIs: ClusterView(response))
-            case .failure(let error): Console.note("the list may be incomplete, because node \(node) did not respond: \(error)")
+            case .failure(let error): unchecked.append("node \(node) did not respond: \(error)")
             }
         }
         return Self.orphans(among: partitions)

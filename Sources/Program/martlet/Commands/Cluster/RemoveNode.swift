@@ -73,6 +73,7 @@ struct RemoveNode: AsyncParsableCommand {
     /// Changes nothing. Each node is checked as if those before it had gone.
     private func check(_ client: KafkaClient, _ balancer: BalanceClient) async throws -> ClusterLayout {
         let voters = try await client.voters()
+        try await client.requireAllTopics()
         let (losses, layout) = try await client.preflight(note: Console.note) {
             [nodes, allowLowerFaultTolerance] actual throws(CommandRefusal) in
             var layout = actual

@@ -56,6 +56,7 @@ struct TransferLeaders: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
+            if topic.isEmpty { try await client.requireAllTopics() }
             var asked: Set<TopicPartition>?
             for selection in topic { asked = (asked ?? []).union(try await selection.places(client)) }
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }

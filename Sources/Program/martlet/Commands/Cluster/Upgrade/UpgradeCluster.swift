@@ -74,6 +74,7 @@ struct UpgradeCluster: AsyncParsableCommand {
         try await cluster.withClient { client in
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
             try view.requireDirectListener()
+            try await client.requireAllTopics()
             try await FeatureLevelRise(client).requireRollingUpgrade()
             let all = view.brokers.map(\.id)
             if let stranger = nodes.first(where: { !all.contains($0) }) {
