@@ -38,8 +38,6 @@ class Case:
     """A part of the reason for the rejection. An empty one stands for any."""
     is_for_clients: bool = False
     """The certificate does not name the address, so no outgoing connection is tried."""
-    was_dialled_by_0_6: bool = False
-    """Outgoing connections still accept it, so that an upgrade cuts off no mirror."""
 
 
 def leaf(issuer: Certificate | None, name: str = "leaf", **more: Any) -> Certificate:
@@ -108,8 +106,8 @@ def pinned_certificates() -> dict[str, Case]:
         "pinned: stranger shows it too": Case([pinned], [leaf(MID), pinned, MID], UNKNOWN),
         "pinned: stranger of other CA shows it too": Case([pinned], [leaf(other_ca), pinned], UNKNOWN),
         "pinned as issuer": Case([pinned], under(pinned, name="admin"), NO_CA),
-        "pinned as issuer, store has chain": Case([pinned, MID, ROOT], under(pinned, name="admin"), NO_CA, was_dialled_by_0_6=True),
-        "pinned self-signed as issuer": Case([alone], under(alone), NO_CA, was_dialled_by_0_6=True),
+        "pinned as issuer, store has chain": Case([pinned, MID, ROOT], under(pinned, name="admin"), NO_CA),
+        "pinned self-signed as issuer": Case([alone], under(alone), NO_CA),
         "pinned as issuer of a namesake": Case([first], [leaf(first, "same", identifiers=False)], NO_CA),
         "second pinned of one subject": Case([first, second], [second]),
         "second pinned as issuer": Case([first, second], under(second, identifiers=False), NO_CA),
@@ -261,7 +259,7 @@ def dial(folder: pathlib.Path, host: str, trusted: Sequence[Certificate], presen
 def test_outgoing_connections(tmp_path: pathlib.Path, name: str) -> None:
     case = CASES[name]
     said = dial(tmp_path, "127.0.0.1", case.trusted, case.presented)
-    assert (said is None) == (case.cause is None or case.was_dialled_by_0_6), said
+    assert (said is None) == (case.cause is None), said
     assert said is None or case.cause in said or (case.cause == UNKNOWN and "a CA that is not trusted here" in said), said
 
 

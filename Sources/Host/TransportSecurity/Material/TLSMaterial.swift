@@ -74,7 +74,7 @@ struct TLSMaterial: Sendable {
             configuration.certificateVerification = policy.peerCertificate == .required ? .noHostnameVerification : .optionalVerification
         }
         do {
-            let verifier = policy.peerCertificate == .none ? nil : makeVerifier(revocations)
+            let verifier = policy.peerCertificate == .none ? nil : ChainVerifier(trusted, revocations: revocations)
             let native = try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites, verifier: verifier)
             return SecureContext(native: native, verifier: verifier)
         } catch NIOSSLError.failedToLoadPrivateKey {
@@ -82,13 +82,6 @@ struct TLSMaterial: Sendable {
         } catch {
             throw TLSProblem("\(files.certificate) and \(files.key) cannot be used: \(error)")
         }
-    }
-
-    /// A node presents its own certificate to the other nodes, and to its listeners in health checks. The verifier is therefore lenient if
-    /// that certificate needs it. Kafka cannot work with such files, but 0.6.0 could.
-    private func makeVerifier(_ revocations: Revocations?) -> ChainVerifier {
-        func accepts(isStrict: Bool) -> Bool { ChainVerifier(trusted, isStrict: isStrict).verify(chain, of: .server(host: nil)) == nil }
-        return ChainVerifier(trusted, isStrict: accepts(isStrict: true) || !accepts(isStrict: false), revocations: revocations)
     }
 
     // MARK: Reading

@@ -21,17 +21,13 @@ final class ChainVerifier: Sendable {
 
     let revocations: Revocations?
     private let trusted: TrustStore
-    private let isStrict: Bool
     /// A handshake callback cannot pass its result to the connection, which finds it here by the peer's certificate. The paths are also
     /// listed under their intermediate CAs, so that a certificate which comes again is not decoded again.
     private let paths = Mutex(RecentCertificates<[DecodedCertificate]>(countMin: 512))
     private let faults = Mutex(RecentCertificates<ChainFault>(countMin: 32))
 
-    /// - Parameter isStrict: whether all of Java's checks also apply to a chain that ends in a trusted root. Releases up to 0.6.0 accept
-    ///   such a chain without some, and an upgrade must not cut off mirrors, commands, or a cluster that runs on such chains.
-    init(_ trusted: TrustStore, isStrict: Bool = false, revocations: Revocations? = nil) {
+    init(_ trusted: TrustStore, revocations: Revocations? = nil) {
         self.trusted = trusted
-        self.isStrict = isStrict
         self.revocations = revocations
     }
 
@@ -89,14 +85,14 @@ final class ChainVerifier: Sendable {
     // MARK: Searching
 
     private func search(from der: [UInt8], through others: ArraySlice<[UInt8]>, _ role: Role) throws(ChainFault) -> [DecodedCertificate] {
-        if let pinned = trusted.byDER[der] { return try attempt(from: pinned, through: [], to: [pinned], role, isFirst: true) }
+        if let pinned = trusted.byDER[der] { return try attempt(from: pinned, through: [], to: [pinned], role) }
         guard let own = decode(der)?.asEndEntity else { throw .undecodable }
         var presented = others.filter { trusted.byDER[$0] == nil }.compactMap(decode)
         var anchors = trusted.all
         var reported: ChainFault?
-        for count in 0..<Self.attemptsMax {
+        for _ in 0..<Self.attemptsMax {
             do throws(ChainFault) {
-                return try attempt(from: own, through: presented, to: anchors, role, isFirst: count == 0)
+                return try attempt(from: own, through: presented, to: anchors, role)
             } catch {
                 // Leaving out issuers always ends in an unknown one, which says nothing new.
                 let saysMore = error.kind != .unknownIssuer && (reported?.kind == .unknownIssuer || error.isOfOwnCertificate)
@@ -110,16 +106,14 @@ final class ChainVerifier: Sendable {
     }
 
     private func attempt(
-        from own: DecodedCertificate, through presented: [DecodedCertificate], to anchors: [DecodedCertificate], _ role: Role, isFirst: Bool
+        from own: DecodedCertificate, through presented: [DecodedCertificate], to anchors: [DecodedCertificate], _ role: Role
     ) throws(ChainFault) -> [DecodedCertificate] {
         guard let details = own.details else { throw .undecodable }
         var path = try PathValidation.path(from: own, through: presented, to: anchors)
         let anchor = path.count - 1
         // The name constraints and the revocation of the anchor's own issuers still apply.
         path += trusted.issuers(of: path[anchor])
-        // 0.6.0 rejects a chain that needs a second attempt, or starts with a namesake.
-        let isLenient = !isStrict && isFirst && !own.isNamesakeOfIssuer && path[path.count - 1].isRoot
-        try JavaPathRules(path: path, anchor: anchor, own: details, role: role, isLenient: isLenient).check()
+        try JavaPathRules(path: path, anchor: anchor, own: details, role: role).check()
         if let fault = revocations?.fault(of: path) {
             let isAboveAnchor = path[(anchor + 1)...].contains { $0 === fault.suspect }
             throw isAboveAnchor ? fault.suspecting(path[anchor]) : fault

@@ -7,12 +7,11 @@ final class DecodedCertificate: Sendable {
     nonisolated(unsafe) let handle: OpaquePointer
     /// Nil if its names or dates are malformed.
     let details: CertificateDetails?
-    /// Whether it has the subject of its issuer, and no key identifier that tells the two apart.
-    let isNamesakeOfIssuer: Bool
 
     /// The bytes may come from any peer.
     convenience init?(_ der: [UInt8]) { self.init(der, isNamesakeOfIssuer: false) }
 
+    /// - Parameter isNamesakeOfIssuer: whether it has the subject of its issuer, and no key identifier that tells the two apart.
     private init?(_ der: [UInt8], isNamesakeOfIssuer: Bool) {
         // Otherwise the next user of libcrypto on this thread would find these errors.
         defer { ERR_clear_error() }
@@ -22,7 +21,6 @@ final class DecodedCertificate: Sendable {
         }
         guard let decoded else { return nil }
         self.der = der
-        self.isNamesakeOfIssuer = isNamesakeOfIssuer
         handle = decoded
         details = CertificateDetails(decoded: decoded)
         if isNamesakeOfIssuer {

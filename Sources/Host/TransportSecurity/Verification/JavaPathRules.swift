@@ -24,14 +24,12 @@ struct JavaPathRules {
     let anchor: Int
     let own: CertificateDetails
     let role: ChainVerifier.Role
-    /// Whether to omit the checks that releases up to 0.6.0 lacked.
-    let isLenient: Bool
 
     func check() throws(ChainFault) {
         // A pinned self-signed certificate serves in either role.
-        if anchor > 0 || !(isLenient || path[0].isRoot) { try checkUsage() }
+        if anchor > 0 || !path[0].isRoot { try checkUsage() }
         // The owner of a pinned certificate could otherwise issue any name.
-        guard anchor == 0 || isLenient || path[anchor].isAuthority else {
+        guard anchor == 0 || path[anchor].isAuthority else {
             throw fault(.invalid, at: anchor, "is not a CA: it lacks CA:TRUE")
         }
         for index in 0...anchor {
@@ -75,7 +73,7 @@ struct JavaPathRules {
         switch EVP_PKEY_get_base_id(key) {
         case NID_ED25519, NID_ED448: return
         case NID_rsaEncryption, NID_rsassaPss, NID_dsa:
-            guard !isLenient, EVP_PKEY_get_bits(key) < Self.rsaBitsMin else { return }
+            guard EVP_PKEY_get_bits(key) < Self.rsaBitsMin else { return }
             throw fault(.invalid, at: index, "has a key of less than \(Self.rsaBitsMin) bits")
         case NID_X9_62_id_ecPublicKey:
             var name = [CChar](repeating: 0, count: 64)
