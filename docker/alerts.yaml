@@ -259,7 +259,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletSecuritySettings
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"listener_missing|security_differs|anonymous_super_user|mirror_opens_access"}) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -296,7 +296,7 @@ groups:
             kind!~"token_keys_missing|token_keys_stale|reload_failed|file_unusable|certificate_rejected|revocation_list_refused|revocation_list_expired",
             kind!~"job_failing|not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
             kind!~"serves_no_client|acls_not_enforced",
-            kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
+            kind!~"listener_missing|security_differs|anonymous_super_user|mirror_opens_access",
             kind!~"rebalance_stuck",
             kind!~"slow_disk",
             kind!~"clock_skew",

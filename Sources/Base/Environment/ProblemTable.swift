@@ -110,9 +110,6 @@ extension NodeProblem.Kind {
     /// `User:ANONYMOUS` is a super user, and a listener other than a local `PLAINTEXT` one admits clients without authentication. Remedy:
     /// Use a named super user. Alert: MartletSecuritySettings.
     package static let anonymousSuperUser = Self("anonymous_super_user", .warning, mayStop: .anyNode)
-    /// A share group's dead letters were configured before feature level 15 or without authorization, so no ACLs apply to them. Remedy:
-    /// Run `martlet groups configure GROUP --dead-letter-topic TOPIC` as the user whose ACLs should apply. Alert: MartletSecuritySettings.
-    package static let deadLettersUnchecked = Self("dead_letters_unchecked", .warning, mayStop: .anyNode)
     /// A group of the consumer or streams protocol has been `Assigning`, `Reconciling` or `NotReady` without a new target for 120 s
     /// (`limits.groups.rebalance-stall-max-ms`), or one of its members has not revoked for that long. Remedy: Restart the consumer that the
     /// problem names. For a group in `Assigning`, read the coordinator's log. For one in `NotReady`, correct the topics or ACLs that the

@@ -88,17 +88,21 @@ def test_dead_letters_need_the_acls_of_the_user_who_configured_them(new_node: Ca
     await_letter("salary-2")
 
 
-def test_dead_letters_from_before_authorization_are_reported_until_a_user_takes_them_over(new_node: Callable[..., Node]) -> None:
-    node = new_node({"super.users": CONFIG["super.users"]})
-    node.martlet("groups", "configure", "mailers", "--dead-letter-topic", "dlq.mail")
-    assert "dead_letters_unchecked" not in node.martlet("cluster", "status", status=None)
+def test_dead_letters_from_before_authorization_wait_until_a_user_takes_them_over(new_node: Callable[..., Node]) -> None:
+    node = new_node({"sasl.enabled.mechanisms": CONFIG["sasl.enabled.mechanisms"], "limits.shares.dead-letter-stall-max-ms": 1})
+    node.martlet("users", "set", "root", stdin="secret\n")
+    name, root = new_queue(node), {"bootstrap": f"127.0.0.1:{node.login_port}", "MARTLET_USER": "root", "MARTLET_PASSWORD": "secret"}
+    node.martlet("groups", "configure", name, "--dead-letter-topic", "dlq.mail")
     assert node.stop() == 0
-    assert node.config
-    node.config.write_text(node.config.read_text() + f"authorizer.class.name: {CONFIG['authorizer.class.name']}\n")
+    node.arguments = ["--set", f"authorizer.class.name={CONFIG['authorizer.class.name']}", "--set", "super.users=User:root"]
     node.start()
-    until("the group is reported", lambda: 'dead letters of share group "mailers"' in node.martlet("cluster", "status", status=None), pause=0.2)
-    node.martlet("groups", "configure", "mailers", "--dead-letter-topic", "dlq.mail")
-    until("the warning has ended", lambda: "dead_letters_unchecked" not in node.martlet("cluster", "status", status=None), pause=0.2)
+    node.martlet("produce", name, stdin="salary\n", **root)
+    assert "salary" in node.martlet("consume", name, "--share-group", name, "--max", "1", "--follow", "--acknowledge", "reject", **root)
+    stall = f"User:ANONYMOUS, who configured them, lacks Read on topic {name}"
+    until("the stall is reported", lambda: stall in node.martlet("cluster", "status", status=None, **root), pause=0.2)
+    assert "salary" not in node.martlet("consume", "dlq.mail", **root)
+    node.martlet("groups", "configure", name, "--dead-letter-topic", "dlq.mail", **root)
+    until("the dead letter is written", lambda: "salary" in node.martlet("consume", "dlq.mail", **root), pause=0.2)
 
 
 def test_acls_guard_the_dead_letter_topic_and_a_quota_slows_a_worker(new_node: Callable[..., Node]) -> None:

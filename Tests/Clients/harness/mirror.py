@@ -153,6 +153,10 @@ class Link:
         pattern = f"{self.name}.*"
         return self.run("create", "--from", address or self.source.address, "--topics", pattern, "--groups", pattern, *options, status=status)
 
+    def accept_open_access(self) -> None:
+        """For a target that does not protect the topics as the source does."""
+        self.target.run("cluster", "configure", f"mirror.open.access.links={self.name}")
+
     def run(self, command: str, *options: str, status: int | None = 0) -> str:
         done = self.target.run("mirror", command, self.name, *options, status=status)
         return done.stdout + done.stderr

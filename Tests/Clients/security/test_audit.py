@@ -330,10 +330,11 @@ def test_a_migration_is_logged_without_its_dry_runs_and_its_password(new_node: N
     link.source.create(link.name)
     properties = tmp_path / "source.properties"
     properties.write_text("".join(f"{name}={value}\n" for name, value in ROOT.java.items()))
+    link.accept_open_access()
     link.create("--command-config", str(properties), address=login_address(source))
     link.wait("the topic is mirrored", link.states)
     link.promote()
-    found = of_kind("change", events(target))
+    _consent, *found = of_kind("change", events(target))
     assert [line[:4] for line in found] == [(action, "User:ANONYMOUS", "succeeded", link.name) for action in ("CreateLink", "PromoteLink")]
     assert SECRET not in target.log.read_text()
 

@@ -29,10 +29,12 @@ import Testing
     }
 
     private func withAuthorizer() throws -> LinkedPair {
-        try LinkedPair {
+        let pair = try LinkedPair {
             $0.authorization = Authorizer.Settings()
             $0.authorization?.sharesUnruled = true
         }
+        pair.acceptOpenAccess()
+        return pair
     }
 
     @Test func topicsPartitionsAndSettingsChangeOnlyThroughTheSource() throws {

@@ -62,6 +62,19 @@ final class LinkedPair {
     /// A closed connection would remove its group members.
     private var clients: [NodeFixture.Client] = []
 
+    /// Lets the link `old` mirror topics that have no ACLs, although both clusters have an authorizer.
+    func acceptOpenAccess() {
+        let consent = ConfigUpdate(name: BrokerConfigs.mirrorOpenAccessLinks.name, value: "old")
+        for node in [source, mirror] {
+            node.cores[0].gateway.controllerClient.perform({ _ in
+                MetadataDecision([.setBrokerConfigs(node: MetadataImage.clusterDefaults, [consent])], ())
+            }) {
+                if case .failure(let error) = $0 { Issue.record("\(error)") }
+            }
+            node.settle()
+        }
+    }
+
     init(configure: @escaping (inout NodeConfiguration) -> Void = { _ in }) throws {
         var limits = Limits()
         limits.groups.shards = 2

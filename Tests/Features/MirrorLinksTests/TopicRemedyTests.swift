@@ -23,6 +23,7 @@ import Testing
             $0.authorization = Authorizer.Settings()
             $0.authorization?.sharesUnruled = true
         }
+        pair.acceptOpenAccess()
         for topic in [victim, lookalike] { try pair.create(topic, on: pair.source) }
         try pair.link { $0.excludedTopics = ["orders-secret"] }
     }

@@ -119,16 +119,16 @@ struct FindingCode {
 
     // MARK: - ACLs, quotas and users
 
-    /// ACLs are not copied. It blocks a planned promotion if only the source has any, or it rejects the request. It is a note if the source
-    /// has no authorizer. Remedy: Run `martlet mirror update --acls`, allow the link's user Describe on the source cluster, or promote with
-    /// `--accept-differences`.
+    /// ACLs are not copied. It blocks a planned promotion if only the source has any, or it rejects the request. Remedy: Run `martlet
+    /// mirror update --acls`, allow the link's user Describe on the source cluster, or promote with `--accept-differences`.
     static let aclsNotCopied = Self("acls-not-copied", .warning)
     /// Quotas are not copied. It blocks a planned promotion if only the source has any, or it rejects the request. It is a note if the
     /// source's security is disabled. Remedy: Run `martlet mirror update --quotas`, allow the link's user DescribeConfigs on the source
     /// cluster, or promote with `--accept-differences`.
     static let quotasNotCopied = Self("quotas-not-copied", .warning)
-    /// This cluster does not enforce the copied ACLs. Remedy: Enable the authorizer on all nodes.
-    static let aclsNotEnforced = Self("acls-not-enforced", .warning)
+    /// Clients that the source denies could use its topics through this cluster. It blocks the creation of a link. Remedy: Enable ACLs
+    /// here, and let the link copy the source's. To accept it, add the link to `mirror.open.access.links`.
+    static let accessOpened = Self("access-opened", .warning)
     /// The source hides its SCRAM users from the link, and may hide groups. Remedy: Allow the link's user Describe on the source cluster
     /// and its groups.
     static let clusterDenied = Self("cluster-denied", .warning)

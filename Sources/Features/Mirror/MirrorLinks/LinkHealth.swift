@@ -44,7 +44,7 @@ final class LinkHealth {
 
     func stop() {
         isStopped = true
-        for kind in [NodeProblem.Kind.mirrorGroupStuck, .mirrorSourceWritten] { set(kind, []) }
+        for kind in [NodeProblem.Kind.mirrorGroupStuck, .mirrorSourceWritten, .mirrorOpensAccess] { set(kind, []) }
         for subject in [sourceSubject, copySubject, groupsSubject] { watch.noteSuccess(of: subject) }
         blockers.noteSuccess(of: copySubject)
         moves.noteSuccess(of: groupsSubject)
@@ -70,6 +70,7 @@ final class LinkHealth {
         reportWaitingGroups(words)
         set(.mirrorGroupStuck, groups.onBothSides.compactMap(words.finding(about:)))
         set(.mirrorSourceWritten, findings.lateWrites)
+        set(.mirrorOpensAccess, context.isController ? access.exposure : [])
     }
 
     /// A move that fails is overdue sooner than one that waits for members. Only one of the two is reported at a time.

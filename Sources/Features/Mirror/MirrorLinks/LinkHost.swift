@@ -128,12 +128,12 @@ final class LinkSession {
 
     init(_ link: MirrorLink, _ context: LinkContext, problems: NodeProblems) {
         source = LinkSource(name: link.name, context: context, client: context.connect(link.settings, clusterID: link.sourceClusterID))
-        topics = TopicFollower(source)
         access = AccessFollower(source)
+        accessJob = RecurringJob(context, round: access.round)
+        topics = TopicFollower(source, accessJob: accessJob)
         schemas = SchemaFollower(source, topics: topics)
         groups = GroupFollower(source)
         topicJob = RecurringJob(context, round: topics.round)
-        accessJob = RecurringJob(context, round: access.round)
         schemaJob = RecurringJob(context, round: schemas.round)
         groupJob = RecurringJob(context, round: groups.round)
         transactions = TransactionCopier(source)

@@ -9,6 +9,9 @@ extension NodeProblem.Kind {
     /// A link does not copy a topic, a partition, offsets, ACLs or quotas, or a reversal is stuck. Remedy: `martlet mirror status` names
     /// the cause and the next command. Alert: MartletMirrorFailing.
     package static let mirrorStalled = Self("mirror_stalled", .degraded, mayStop: .anyNode)
+    /// Clients that a link's source denies can use its topics through this cluster. Remedy: Enable ACLs here, and run `martlet mirror
+    /// update --acls`. To accept it, add the link to `mirror.open.access.links`. Alert: MartletSecuritySettings.
+    package static let mirrorOpensAccess = Self("mirror_opens_access", .warning, mayStop: .anyNode)
     /// A group has long been waiting to move from a link's source, or runs in both clusters. Remedy: Stop its members on the source. If the
     /// source is down, run `martlet mirror move-group`. Alert: MartletMirrorFailing.
     package static let mirrorGroupStuck = Self("mirror_group_stuck", .warning, mayStop: .anyNode)

@@ -5,7 +5,7 @@ import Gateway
 import Node
 import Storage
 
-/// Finds the topics that may not be published, because their `seaweedmq.owner` has lost a permission. Confined to one core.
+/// Finds the topics that may not be published, because their `seaweedmq.owner` lacks a permission. Confined to one core.
 struct PublishingPermissions {
     private let context: CoreContext
     private var denied: Set<String> = []
@@ -30,15 +30,15 @@ struct PublishingPermissions {
 
     /// Checks one topic against the newest ACLs; nil if it may be published.
     func problem(of topic: String) -> NodeProblem? {
-        guard let configs = context.gateway.metadata.topics[topic]?.configs,
-            let owner = ConfigOwner(TopicConfigs.seaweedmqOwner.value(in: configs)),
-            let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),
+        guard let configs = context.gateway.metadata.topics[topic]?.configs else { return nil }
+        let owner = ConfigOwner(setting: TopicConfigs.seaweedmqOwner.value(in: configs))
+        guard let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),
             let missing = context.gateway.accessControl.missingPermission(of: owner, toPublish: topic, to: target)
         else { return nil }
         let command = "martlet topics alter \(topic) --config seaweedmq.topic=\(target.namespace)/\(target.name)"
         return NodeProblem(
             .publishingStalled, "topic \(topic) is not published to SeaweedMQ: \(owner), who configured that, lacks \(missing)",
-            remedy: "grant that permission again, or run `\(command)` as a user who has it")
+            remedy: "grant that permission, or run `\(command)` as a user who has it")
     }
 }
 

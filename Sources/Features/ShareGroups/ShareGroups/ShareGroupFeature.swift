@@ -42,10 +42,6 @@ package struct ShareGroupFeature: NodeFeature {
 
     package init(_ localNode: LocalNode) { sessions = ShareSessions(localNode.limits, staticConfigs: localNode.staticConfigs) }
 
-    package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
-        localNode.authorization == nil ? nil : UncheckedDeadLetters()
-    }
-
     package func makeParts(of core: GatewayCore) -> [any FeaturePart] {
         let shared = core.shared
         let deadLetterTargets = DeadLetterTargets(

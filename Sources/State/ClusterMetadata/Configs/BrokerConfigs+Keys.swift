@@ -146,6 +146,10 @@ extension BrokerConfigs {
         "security.downgrade.enable", .boolean, "false", .any, .ofCluster, isListedOnlyWhenSet: true,
         "Whether nodes serve clients although they do not enforce the cluster's ACLs, or have a listener with a weaker protocol. Set it before the rolling restart that turns ACLs off. The cluster resets it when all nodes agree again."
     )
+    package static let mirrorOpenAccessLinks = key(
+        "mirror.open.access.links", .list, "", .any, .ofCluster, isListedOnlyWhenSet: true,
+        "The mirror links whose topics may be open to clients that their source denies. Without this consent, martlet mirror create refuses such a link, and an existing one is reported."
+    )
     package static let quotaWindowNum = start(
         "quota.window.num", .int, "11", .within(1, 3600),
         "The number of quota windows. An idle client may burst up to (quota.window.num - 1) * quota.window.size.seconds seconds of its quota."

@@ -23,6 +23,9 @@ package struct ConfigOwner: Equatable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// The owner that a setting names. A setting from before the ACLs names none, and anybody may have made it.
+    package init(setting text: String) { self = Self(text) ?? Self(principal: "User:ANONYMOUS", address: "") }
+
     package var description: String { address.isEmpty ? principal : "\(principal) at \(address)" }
 
     /// Sets the owner in a resource's new settings, if it is a group or a published topic.

@@ -41,17 +41,18 @@ import Testing
         }
     }
 
-    @Test func aKeyThatReachesALimitIsNamedInTheLogAndTheHealthVerdict() throws {
+    @Test func aKeyThatReachesALimitIsReportedOnlyByItsOffset() throws {
         let cluster = try ScriptedCluster(nodes: 1) { $0.limits.shares.orderedRecordsMax = 4 }
         let worker = try queue(keys: Array(repeating: "busy", count: 10), in: cluster)
         #expect(try worker.fetch() == [0])
         try cluster.appendRecords(1)
         _ = worker.beginFetch()
-        try cluster.run(until: "the log names the key") { cluster.world.trace.recent.contains { $0.contains(#"0, which has key "busy""#) } }
+        try cluster.run(until: "the log has the offset") { cluster.world.trace.recent.contains { $0.contains("the key of offset 0") } }
+        #expect(!cluster.world.trace.recent.contains { $0.contains("unfinished records") && $0.contains("busy") })
         let node = try #require(cluster.node(1))
         let stall = { node.problems.all.first { $0.kind == .limitReached }?.text }
         #expect(HealthVerdict(node.gateway.health.facts).problems.map(\.kind).contains(.limitReached))
-        #expect(stall()?.hasSuffix(#"offset 0, which has key "busy""#) == true)
+        #expect(stall()?.hasSuffix("the key of offset 0") == true)
         _ = try cluster.share(.delete(epoch: 2))
         #expect(stall() == nil)
     }
@@ -65,7 +66,7 @@ import Testing
         #expect(try worker.fetch() == [])
         let node = try #require(cluster.node(1))
         try cluster.run(until: "the stall is reported") {
-            node.problems.all.contains { $0.text.contains("unfinished-ranges-max") && $0.text.hasSuffix(#"0, which has key "busy""#) }
+            node.problems.all.contains { $0.text.contains("unfinished-ranges-max") && $0.text.hasSuffix("the key of offset 0") }
         }
         try worker.acknowledge([0], .accept)
         #expect(try worker.fetch() + worker.fetch() == [2, 8])

@@ -74,15 +74,32 @@ struct LinkSetup {
                     image.topics[topic].map { image.mirrors[$0.id]?.phase.followsSource == true } ?? true
                 }
                 permissions.check(topics: copied, needsWrite: settings.forwardsWrites, clients: .blocker) { denials in
-                    findSchemaConflicts(of: link, client, topics: Set(names)) { conflicts in
+                    findBlockers(of: link, client, topics: names, copied: copied) { blockers in
                         client.close()
-                        guard conflicts.isEmpty else {
-                            _ = admin.mayProceed("create the link", of: name, topics: [], conflicts, isDryRun: isDryRun)
+                        guard blockers.isEmpty else {
+                            _ = admin.mayProceed("create the link", of: name, topics: [], blockers + denials, isDryRun: isDryRun)
                             return
                         }
                         add(link, matching: matching, denials: denials, isDryRun: isDryRun)
                     }
                 }
+            }
+        }
+    }
+
+    /// What would do harm as soon as the link exists.
+    private func findBlockers(
+        of link: MirrorLink, _ client: SourceClient, topics: Set<String>, copied: [String], done: @escaping ([MirrorFinding]) -> Void
+    ) {
+        guard link.settings.importedNamespace == nil else { return done([]) }
+        SourceAcls.read(from: client) { result in
+            switch result {
+            case .failure(let failure): done([MirrorFinding(.sourceUnavailable, "the source's ACLs cannot be read: \(failure)")])
+            case .success(let acls):
+                var exposure = context.exposure(of: link, topics: copied, source: acls)
+                exposure?.severity = .blocker
+                let blockers = exposure.map { [$0] } ?? []
+                findSchemaConflicts(of: link, client, topics: topics) { done(blockers + $0) }
             }
         }
     }

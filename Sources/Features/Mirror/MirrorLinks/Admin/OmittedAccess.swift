@@ -21,7 +21,7 @@ struct OmittedAccess {
         if settings.copiesAcls || image.acls.count > 0 {
             parts.set(0, [])
         } else {
-            find("ACLs", .aclsNotCopied, "--acls", AccessFollower.allAcls, { !$0.resources.isEmpty }) { parts.set(0, $0) }
+            find("ACLs", .aclsNotCopied, "--acls", SourceAcls.request, { !$0.resources.isEmpty }) { parts.set(0, $0) }
         }
         if settings.copiesQuotas || !image.quotas.matching().isEmpty {
             parts.set(1, [])

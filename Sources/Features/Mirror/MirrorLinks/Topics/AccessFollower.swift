@@ -27,11 +27,8 @@ struct AccessPlan: Sendable {
     /// - Returns: why some are not copied.
     func decide(acls wanted: [RequestedAcl], in image: MetadataImage) -> MetadataDecision<[String]> {
         guard image.mirrors.link(link) != nil else { return MetadataDecision([], []) }
-        // In an image without ACLs, every valid one counts as added.
-        let parsed = MetadataImage().createRules(wanted)
-        var valid = Set<AccessRule>()
-        var reasons = parsed.value.compactMap { $0?.message }
-        for case .addRules(let rules) in parsed.commands { valid.formUnion(rules) }
+        let (valid, unsupported) = SourceAcls.parse(wanted)
+        var reasons = unsupported
         // The source's operator fences a topic that has moved, or deletes its ACLs. Neither may stop its clients here.
         let fences = valid.filter { Self.namesMovedTopic($0, in: image) && $0 == Self.fence(of: $0.resource.name.text) }
         let added = valid.subtracting(fences).filter { !image.acls.contains($0) }.sorted()
@@ -72,110 +69,117 @@ struct AccessPlan: Sendable {
     }
 }
 
-/// On the controller, copies ACLs and quotas, and lists the SCRAM users that cannot be copied. It ends with the link's promotion.
+/// On the controller, copies ACLs and quotas, and lists the SCRAM users that cannot be copied. It also checks what the link
+/// exposes. It ends with the link's promotion.
 final class AccessFollower {
     private typealias Done = ([MirrorFinding]) -> Void
 
-    private(set) var findings: [MirrorFinding] = []
+    /// Ends the copy of ACLs or of quotas.
+    private struct Report {
+        let subject: String
+        let code: FindingCode
+        let done: Done
+
+        func omit(_ severity: MirrorFinding.Severity, _ reason: String, remedy: String = "") {
+            done([MirrorFinding(code, "\(subject) are not copied: \(reason)", remedy: remedy, as: severity)])
+        }
+
+        func deny(_ error: ErrorCode, remedy: String) { omit(.blocker, "the source responds with \(error)", remedy: remedy) }
+    }
+
+    private var omissions: [MirrorFinding] = []
+    private var lastExposure: MirrorFinding?
     private let source: LinkSource
 
     init(_ source: LinkSource) { self.source = source }
 
     private var context: LinkContext { source.context }
 
+    var findings: [MirrorFinding] { exposure + omissions }
+
+    /// A consent ends it before the next round.
+    var exposure: [MirrorFinding] { lastExposure.map { context.openAccessLinks.contains(source.name) ? [] : [$0] } ?? [] }
+
     func round(done: @escaping (Duration) -> Void) {
         let parts = Collector<[MirrorFinding]>(count: 3) { [self] in
-            findings = $0.flatMap { $0 }
+            omissions = $0.flatMap { $0 }
             done(context.limits.accessInterval)
         }
         guard context.isController, let link = source.link, link.addsTopics else {
-            findings = []
+            omissions = []
+            lastExposure = nil
             return done(context.limits.accessInterval)
         }
         // This verifies that the address still leads to the link's source.
         source.client.metadata(topics: []) { [self] result in
             guard case .success = result else { return done(context.limits.topicInterval) }
-            if link.settings.copiesAcls { copyAcls { parts.set(0, $0) } } else { parts.set(0, []) }
+            if link.settings.importedNamespace == nil { followAcls(of: link) { parts.set(0, $0) } } else { parts.set(0, []) }
             if link.settings.copiesQuotas { copyQuotas { parts.set(1, $0) } } else { parts.set(1, []) }
             findMissingUsers { parts.set(2, $0) }
         }
     }
 
-    static var allAcls: DescribeAclsRequest {
-        .with {
-            // 1 stands for any.
-            $0.resourceTypeFilter = 1
-            $0.patternTypeFilter = 1
-            $0.operation = 1
-            $0.permissionType = 1
-            $0.resourceNameFilter = nil
-            $0.principalFilter = nil
-            $0.hostFilter = nil
-        }
-    }
-
-    private func copyAcls(done: @escaping Done) {
-        let request = Self.allAcls
-        let text = "this cluster does not enforce the copied ACLs"
-        let unenforced = MirrorFinding(.aclsNotEnforced, text, remedy: "Enable the authorizer on all nodes")
-        let notes = context.node.authorization(in: context.image) == nil ? [unenforced] : []
-        copy("ACLs", .aclsNotCopied, request, \.errorCode, needs: "Describe", done: { done($0 + notes) }) { plan, response, image in
-            let acls = response.resources.flatMap { resource in
-                resource.acls.map {
-                    RequestedAcl(
-                        resourceType: resource.resourceType, resourceName: resource.resourceName, patternType: resource.patternType,
-                        principal: $0.principal, host: $0.host, operation: $0.operation, permission: $0.permissionType)
-                }
+    private func followAcls(of link: MirrorLink, done: @escaping Done) {
+        SourceAcls.read(from: source.client) { [self] result in
+            if case .success(let acls) = result {
+                lastExposure = context.exposure(
+                    of: link, topics: source.topics.filter(\.state.phase.followsSource).map(\.name), source: acls)
             }
-            return plan.decide(acls: acls, in: image)
+            guard link.settings.copiesAcls else { return done([]) }
+            let report = Report(subject: "ACLs", code: .aclsNotCopied, done: done)
+            switch result {
+            case .failure(let failure): report.omit(.warning, "\(failure)")
+            case .success(.noAuthorizer): done([])
+            case .success(.hidden(let code)):
+                report.deny(code, remedy: "On the source, allow the link's user Describe on the cluster. Or give the link --no-acls")
+            case .success(.listed(let acls)): apply(report) { $0.decide(acls: acls, in: $1) }
+            }
         }
     }
 
     private func copyQuotas(done: @escaping Done) {
-        let request = DescribeClientQuotasRequest()
-        copy("quotas", .quotasNotCopied, request, \.errorCode, needs: "DescribeConfigs", done: done) { plan, response, image in
-            var quotas = [QuotaEntity: [String: Double]]()
-            var unknown: [String] = []
-            for entry in response.entries ?? [] where !entry.entity.isEmpty {
-                var entity = QuotaEntity()
-                for part in entry.entity {
-                    guard let type = QuotaEntity.PartType(rawValue: part.entityType) else { continue }
-                    entity[type] = type == .address ? QuotaEntity.Part(part.entityName).asAddress : QuotaEntity.Part(part.entityName)
-                }
-                if entity.parts.count == entry.entity.count {
-                    quotas[entity] = Dictionary(entry.values.map { ($0.key, $0.value) }) { $1 }
-                } else {
-                    unknown.append("an entity of type \(entry.entity.map(\.entityType).joined(separator: " and ")) is not supported")
+        let report = Report(subject: "quotas", code: .quotasNotCopied, done: done)
+        source.client.sendToAny(DescribeClientQuotasRequest()) { [self] result in
+            switch result {
+            case .failure(let failure): report.omit(.warning, "\(failure)")
+            case .success(let response) where response.errorCode == .securityDisabled: report.omit(.note, "the source has no authorizer")
+            case .success(let response) where !response.errorCode.isNone:
+                report.deny(response.errorCode, remedy: "On the source, allow the link's user DescribeConfigs on the cluster")
+            case .success(let response):
+                let (quotas, unknown) = Self.quotas(in: response)
+                apply(report) { plan, image in
+                    let decision = plan.decide(quotas: quotas, in: image)
+                    return MetadataDecision(decision.commands, decision.value + unknown)
                 }
             }
-            let decision = plan.decide(quotas: quotas, in: image)
-            return MetadataDecision(decision.commands, decision.value + unknown)
         }
     }
 
-    private func copy<Message: RequestMessage>(
-        _ subject: String, _ finding: FindingCode, _ request: Message, _ code: KeyPath<Message.Response, ErrorCode>,
-        needs operation: String, done: @escaping Done,
-        decide: @escaping @Sendable (AccessPlan, Message.Response, MetadataImage) -> MetadataDecision<[String]>
-    ) {
-        func report(_ severity: MirrorFinding.Severity, _ reason: String, remedy: String = "") {
-            done([MirrorFinding(finding, "\(subject) are not copied: \(reason)", remedy: remedy, as: severity)])
+    private static func quotas(in response: DescribeClientQuotasResponse) -> ([QuotaEntity: [String: Double]], unknown: [String]) {
+        var quotas = [QuotaEntity: [String: Double]]()
+        var unknown: [String] = []
+        for entry in response.entries ?? [] where !entry.entity.isEmpty {
+            var entity = QuotaEntity()
+            for part in entry.entity {
+                guard let type = QuotaEntity.PartType(rawValue: part.entityType) else { continue }
+                entity[type] = type == .address ? QuotaEntity.Part(part.entityName).asAddress : QuotaEntity.Part(part.entityName)
+            }
+            if entity.parts.count == entry.entity.count {
+                quotas[entity] = Dictionary(entry.values.map { ($0.key, $0.value) }) { $1 }
+            } else {
+                unknown.append("an entity of type \(entry.entity.map(\.entityType).joined(separator: " and ")) is not supported")
+            }
         }
-        source.client.sendToAny(request) { [context, plan = AccessPlan(link: source.name)] result in
+        return (quotas, unknown)
+    }
+
+    private func apply(_ report: Report, _ decide: @escaping @Sendable (AccessPlan, MetadataImage) -> MetadataDecision<[String]>) {
+        let plan = AccessPlan(link: source.name)
+        context.decide({ decide(plan, $0) }) { result in
             switch result {
-            case .failure(let failure): report(.warning, "\(failure)")
-            case .success(let response) where response[keyPath: code] == .securityDisabled: report(.note, "the source has no authorizer")
-            case .success(let response) where !response[keyPath: code].isNone:
-                let remedy = "On the source, allow the link's user \(operation) on the cluster"
-                report(.blocker, "the source responds with \(response[keyPath: code])", remedy: remedy)
-            case .success(let response):
-                context.decide({ decide(plan, response, $0) }) { result in
-                    switch result {
-                    case .failure(let error): report(.warning, error.message)
-                    case .success([]): done([])
-                    case .success(let reasons): report(.warning, "\(reasons.count) of them, because \(Phrase.list(reasons, shown: 3))")
-                    }
-                }
+            case .failure(let error): report.omit(.warning, error.message)
+            case .success([]): report.done([])
+            case .success(let reasons): report.omit(.warning, "\(reasons.count) of them, because \(Phrase.list(reasons, shown: 3))")
             }
         }
     }

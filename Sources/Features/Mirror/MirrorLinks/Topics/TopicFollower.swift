@@ -90,11 +90,15 @@ final class TopicFollower {
     /// The topics whose settings the next round reads in any case.
     var urgent: Set<String> = []
     private let source: LinkSource
+    private let accessJob: RecurringJob
     private var skipped: [String: [MirrorFinding]] = [:]
     private var decided: [String: [MirrorFinding]] = [:]
     private var cursor = ""
 
-    init(_ source: LinkSource) { self.source = source }
+    init(_ source: LinkSource, accessJob: RecurringJob) {
+        self.source = source
+        self.accessJob = accessJob
+    }
 
     private var context: LinkContext { source.context }
 
@@ -124,7 +128,10 @@ final class TopicFollower {
                 let (new, changed) = classify(all, link)
                 withoutOwnMirrors(new, link) { [self] new in
                     backlog = new.map(\.name)
-                    apply((new + changed)[...], done: finish)
+                    let topics = (new + changed)[...]
+                    guard link.settings.copiesAcls, !new.isEmpty else { return apply(topics, done: finish) }
+                    // A topic that arrived before its ACLs would be open to users whom they deny.
+                    accessJob.runSoon { [self] in apply(topics, done: finish) }
                 }
             }
         }

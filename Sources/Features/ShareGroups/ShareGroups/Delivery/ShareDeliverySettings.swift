@@ -11,8 +11,7 @@ struct ShareDeliverySettings: Equatable {
     let committedOnly: Bool
     let deadLetterTopic: String
     let copiesDeadLetters: Bool
-    /// nil if the dead letters were configured without authorization, or below `FeatureLevel.deadLetterOwners`.
-    let deadLetterOwner: ConfigOwner?
+    let deadLetterOwner: ConfigOwner
 
     /// Fewer ranges than this are not worth the log entries that move them.
     private static let parkedRangesMax = 4096
@@ -25,7 +24,7 @@ struct ShareDeliverySettings: Equatable {
         committedOnly = ShareDeliveryConfigs.isolationLevel.value(in: own) == "read_committed"
         deadLetterTopic = ShareDeliveryConfigs.deadLetterTopic.value(in: own)
         copiesDeadLetters = ShareDeliveryConfigs.deadLetterCopyEnable.value(in: own)
-        deadLetterOwner = ConfigOwner(ShareDeliveryConfigs.deadLetterOwner.value(in: own))
+        deadLetterOwner = ConfigOwner(setting: ShareDeliveryConfigs.deadLetterOwner.value(in: own))
         rules.lockDuration = .milliseconds(Self.lockMilliseconds(of: group, in: cluster))
         rules.deliveryCountLimit = Self.deliveryCountLimit(of: group, in: cluster)
         rules.locksMax = ShareDeliveryConfigs.recordLocksMax.value(in: own, broker)

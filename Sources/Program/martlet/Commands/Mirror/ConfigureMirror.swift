@@ -13,6 +13,9 @@ struct CreateMirror: AsyncParsableCommand {
         discussion: """
             Records keep their offsets. New topics that match are mirrored too. Until promotion, writes are forwarded to the source.
 
+            The link copies the source's ACLs. It is refused if clients that the source denies could use the topics through this \
+            cluster, unless the cluster setting mirror.open.access.links names it.
+
             With ACLs on the source, the link's user needs Read and DescribeConfigs on the topics, and Describe on the cluster and on all \
             topics, groups and transactional ids. Forwarding needs Write on the topics, and Delete for Kafka Streams' repartition \
             topics. `revert` needs Read on the groups. Group settings need DescribeConfigs on the groups, and like --quotas on the \
@@ -21,7 +24,7 @@ struct CreateMirror: AsyncParsableCommand {
 
             EXAMPLES
               martlet mirror create old --from kafka.example.com:9092 --command-config old.properties --topics 'orders.*'
-              martlet mirror create east --from SSL://east.example.com:9093 --topics '.*' --read-only --acls --rate 50MiB
+              martlet mirror create east --from SSL://east.example.com:9093 --topics '.*' --read-only --rate 50MiB
             """)
 
     @Argument(help: "A name for the link.") var link: String
@@ -44,7 +47,7 @@ struct CreateMirror: AsyncParsableCommand {
         settings.excludedTopics = given.excludedTopics ?? settings.excludedTopics
         settings.groups = given.groups ?? settings.groups
         settings.excludedGroups = given.excludedGroups ?? settings.excludedGroups
-        settings.copiesAcls = given.copiesAcls ?? settings.copiesAcls
+        settings.copiesAcls = given.copiesAcls ?? (settings.importedNamespace == nil)
         settings.copiesQuotas = given.copiesQuotas ?? settings.copiesQuotas
         settings.forwardsWrites = given.forwardsWrites ?? settings.forwardsWrites
         settings.bytesPerSecond = given.bytesPerSecond ?? settings.bytesPerSecond
@@ -97,7 +100,7 @@ struct MirrorLinkOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Copy the offsets of these groups; may be repeated. Default: all.", valueName: "regex")) var groups:
         [String] = []
     @Option(help: ArgumentHelp("Leave out these groups; may be repeated.", valueName: "regex")) var excludeGroups: [String] = []
-    @Flag(inversion: .prefixedNo, help: "Copy the source's ACLs.") var acls: Bool?
+    @Flag(inversion: .prefixedNo, help: "Copy the source's ACLs. A new link does so by default.") var acls: Bool?
     @Flag(inversion: .prefixedNo, help: "Copy the source's client quotas.") var quotas: Bool?
     @Flag(inversion: .prefixedNo, help: "Reject writes until promotion, instead of forwarding them.") var readOnly: Bool?
     @Option(help: ArgumentHelp("Copy at most this much a second, such as 50MiB; 0 for no limit.", valueName: "bytes")) var rate: String?

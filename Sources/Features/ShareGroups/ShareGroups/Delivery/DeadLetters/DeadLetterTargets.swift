@@ -60,7 +60,7 @@ struct DeadLetterTargets {
 
     /// The permission that the owner of a group's dead letters lacks; nil if it has all. Letters without copies only name the source.
     func denial(from source: String, to target: String, under settings: ShareDeliverySettings) -> String? {
-        guard let owner = settings.deadLetterOwner else { return nil }
+        let owner = settings.deadLetterOwner
         let needed: [(AccessOperation, String)] = [(settings.copiesDeadLetters ? .read : .describe, source), (.write, target)]
         for (operation, topic) in needed where !accessControl.allows(owner, operation, onTopic: topic) {
             return "\(owner), who configured them, lacks \(operation) on topic \(topic)"
