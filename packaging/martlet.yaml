@@ -1,7 +1,7 @@
 # The configuration of this node. To apply a change, run: systemctl restart martlet
 #
-# `martlet settings` lists every setting, and `martlet settings WORD` searches them. Every user on this machine can read this file, so put secrets
-# in /etc/default/martlet (mode 600), as environment variables.
+# `martlet settings` lists every setting, and `martlet settings WORD` searches them. This file may hold secrets, so keep its group
+# martlet and its mode 640.
 
 # Holds records, the journal and metadata. The service cannot write anywhere else unless you add ReadWritePaths= with `systemctl edit martlet`.
 data-dir: /var/lib/martlet

@@ -62,12 +62,13 @@ struct ProduceRecord: ConsoleAction {
     /// The registry with which the console also decodes the record.
     private func registry(for subject: String, _ client: KafkaClient, _ guest: WebConsole.Guest) async throws -> RegistryClient {
         guard !subject.isEmpty else { throw ConsoleProblem(.badRequest, "the subject is empty") }
-        guard let outside = guest.registry?.outside else { return try guest.builtInRegistry(client) }
-        // All viewers share that registry's login, and an encoding error names fields. The topic's ACLs replace the subject's.
+        guard let schemas = guest.outside, let outside = schemas.registry.outside else { return try guest.builtInRegistry(client) }
+        // All viewers share that registry's login, and an encoding error names fields.
         guard SchemaPages.topic(of: subject, among: [topic]) != nil, try await TopicPermissions(of: topic, client).allow(.write) else {
             throw ConsoleProblem(
                 .forbidden, "with an outside registry, you need Write on the topic, and a subject named after it, such as \(topic)-value")
         }
+        guard schemas.allows(subject) else { throw ConsoleProblem(.forbidden, "no ACL allows this user Read on subject '\(subject)'") }
         return RegistryClient(outside, patience: .seconds(5))
     }
 
@@ -75,7 +76,7 @@ struct ProduceRecord: ConsoleAction {
         let plain = try RecordPart.allCases.filter { try RecordRuns.hasPlain($0, in: [record]) }
         let part: RecordPart?
         do {
-            part = try await PlainTextCheck(client, registry: guest.schemas(client)).partsWithSchema(among: plain, of: topic).first
+            part = try await PlainTextCheck(client, registry: guest.registry(client)).partsWithSchema(among: plain, of: topic).first
         } catch {
             throw ConsoleProblem(.unavailable, "nothing was written: \(topic) may have a schema (\(error)). \(Self.advice)")
         }

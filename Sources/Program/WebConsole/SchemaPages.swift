@@ -109,7 +109,7 @@ struct SchemaPages {
 
     func subjectsForProducing() async throws -> TopicSubjects {
         let topic = try await pages.client.topic(query.text("name")).name
-        if let outside = pages.guest.registry {
+        if let outside = pages.guest.outside?.registry {
             var subjects: [String] = []
             for part in RecordPart.allCases where try await outside.hasSubject(for: part, of: topic) {
                 subjects.append(SchemaKey.subject(of: topic, isKey: part == .key))

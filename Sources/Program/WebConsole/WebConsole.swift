@@ -12,6 +12,7 @@ package import Logging
 import NIOCore
 package import Node
 package import NodeConfig
+import RecordFormats
 
 /// Controls who may use the web console, and as which user. The cluster then authorizes each operation, because the console connects with
 /// that user's credentials.
@@ -25,12 +26,20 @@ package actor WebConsole {
         var readOnly: String?
         /// Why the user may not read records; nil if only the cluster's ACLs apply.
         var noRecords: String?
-        /// An outside registry, shared by all users; nil if none is configured.
-        var registry: SchemaCache?
+        /// Nil if no outside registry is configured.
+        var outside: PermittedSchemas?
         var hasBuiltInRegistry = false
 
         /// The schemas for one page. The built-in registry is read as the user, and anew for each page, so that its ACLs apply.
-        func schemas(_ client: KafkaClient) -> SchemaCache? { registry ?? (hasBuiltInRegistry ? SchemaCache(builtInto: client) : nil) }
+        func schemas(_ client: KafkaClient) -> (any SchemaSource)? {
+            if let outside { return outside }
+            return registry(client)
+        }
+
+        /// For finding out whether a topic has subjects.
+        func registry(_ client: KafkaClient) -> SchemaCache? {
+            outside?.registry ?? (hasBuiltInRegistry ? SchemaCache(builtInto: client) : nil)
+        }
     }
 
     /// What a page must know before it shows anything.
@@ -144,9 +153,10 @@ package actor WebConsole {
     // MARK: Who is let in
 
     func admit(_ request: ConsoleRequest) throws -> Guest {
-        guard var guest = guest(request, try serving(request).node) else { throw ConsoleProblem(.needsLogin, "log in first") }
-        guest.registry = registry
-        guest.hasBuiltInRegistry = node?.configuration.servesRegistry == true
+        let node = try serving(request).node
+        guard var guest = guest(request, node) else { throw ConsoleProblem(.needsLogin, "log in first") }
+        if let registry { guest.outside = PermittedSchemas(registry: registry, rights: Self.rights(of: guest.user, node)) }
+        guest.hasBuiltInRegistry = node.configuration.servesRegistry
         return guest
     }
 
@@ -225,6 +235,14 @@ package actor WebConsole {
         guard rules.contains(where: { $0.host.text != "*" }) else { return nil }
         return
             "this user's ACLs depend on the client's address, but the console connects from the node's: it shows no records and makes no changes"
+    }
+
+    /// ACLs that name a host do not count: their users see no records in the console, and make no changes.
+    private static func rights(of user: String?, _ node: Node) -> Rights {
+        let image = node.gateway.metadata.current
+        guard let settings = node.gateway.localNode.authorization(in: image), !settings.isTrial else { return .all }
+        var authorizer = Authorizer(settings)
+        return authorizer.rights(of: Name("User:\(user ?? "ANONYMOUS")"), at: "", by: image.acls, version: image.aclsVersion)
     }
 
     // MARK: Sessions

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterTools
 import NodeConfig
 import NodeServer
+import Platform
 
 /// The root command.
 @main
@@ -32,6 +33,9 @@ struct Martlet: AsyncParsableCommand {
 
     static func main() async {
         Signals.exitOnEarlyTermination()
+        if !ProcessArguments.hide(from: SecretArguments.starts(in: CommandLine.arguments)) {
+            Console.note("the secret arguments cannot be kept for `martlet health`: give them in a file or in environment variables")
+        }
         if let script = KafkaScripts.script(at: CommandLine.arguments[0]) {
             exit(withError: ExitCode(await script.main(Array(CommandLine.arguments.dropFirst()))))
         }

@@ -176,6 +176,7 @@ def test_the_deb_keeps_data_until_a_purge_is_confirmed(packages: Path, root: Pat
     assert enabled.is_symlink()
     assert run(*inside(root), "martlet", *SIMULATE).endswith("all is well\n")
     assert run(*inside(root), "stat", "-c", "%U %a", "/var/lib/martlet") == "martlet 750\n"
+    assert run(*inside(root), "stat", "-c", "%U:%G %a", "/etc/martlet/martlet.yaml") == "root:martlet 640\n"
     share = root / "usr/share"
     for completion in ("bash-completion/completions/martlet", "zsh/vendor-completions/_martlet", "fish/vendor_completions.d/martlet.fish"):
         assert "reset-offsets" in (share / completion).read_text()

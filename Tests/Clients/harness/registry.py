@@ -68,6 +68,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(401, {"error_code": 401, "message": "Unauthorized"})
         elif not self.path.startswith("/api/"):
             self.reply(404, {})
+        elif self.steps()[0] == "schemas" and len(self.steps()) == 4 and (entry := self.server.find(self.steps()[:3], "")):
+            use = {"context": ".", "id": entry["id"]} if self.steps()[3] == "ids" else {"subject": entry["subject"], "version": entry["version"]}
+            self.reply(200, [use])
         elif entry := self.server.find(self.steps(), self.path.partition("?subject=")[2]):
             self.reply(200, entry)
         else:

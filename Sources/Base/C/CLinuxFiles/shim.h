@@ -12,6 +12,11 @@ int fallocate(int file, int mode, long long offset, long long count);
 
 int syncfs(int file);
 
+/// MFD_CLOEXEC
+static const unsigned int martlet_close_on_exec = 1;
+
+int memfd_create(const char *name, unsigned int flags);
+
 /// STATX_BTIME
 static const unsigned int martlet_birth_time = 0x800;
 

@@ -5,6 +5,7 @@ package import KafkaClient
 import NIOCore
 package import NodeConfig
 package import RecordFormats
+import TextCoding
 
 /// A client of a schema registry with Confluent's REST API. It only reads schemas, and caches them.
 package actor SchemaCache: SchemaSource {
@@ -75,6 +76,31 @@ package actor SchemaCache: SchemaSource {
             return true
         } catch let error as FormatError where !error.isOfRegistry {
             return false
+        }
+    }
+
+    /// The subjects that have a schema. They are not cached.
+    package func subjects(of key: SchemaKey) async throws -> [String] {
+        let deadline = ContinuousClock.now + Self.patience
+        func subjects(ofID id: String, under subject: String?) async throws -> [String] {
+            let query = subject.map { "?subject=\(PercentEncoding.encode($0))" } ?? ""
+            return try await get("/schemas/ids/\(id)/versions\(query)", until: deadline).items?.compactMap { $0["subject"]?.string } ?? []
+        }
+        switch key.id {
+        case .number(let id):
+            // The same order as in `RecordSchema.load`, so that both find the same context.
+            do {
+                return try await subjects(ofID: "\(id)", under: key.subject)
+            } catch let error as FormatError where !error.isOfRegistry {
+                return try await subjects(ofID: "\(id)", under: nil)
+            }
+        case .guid(let guid):
+            var found: [String] = []
+            for entry in try await get("/schemas/guids/\(guid)/ids", until: deadline).items ?? [] {
+                guard let id = entry["id"]?.integer else { continue }
+                found += try await subjects(ofID: "\(id)", under: entry["context"]?.string.flatMap { $0 == "." ? nil : ":\($0):" })
+            }
+            return found
         }
     }
 

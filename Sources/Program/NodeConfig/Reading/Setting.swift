@@ -41,11 +41,10 @@ package struct Setting: Hashable {
     }
 
     /// The value for log messages, with secrets hidden.
-    package var shownValue: String {
-        // Nobody knows which settings of Kafka's plug-ins hold secrets. That includes the parameters of config providers.
-        if isSecret || isOfPlugIn || ConfigProviders.isOwn(key) && key.contains(".param.") { return "[hidden]" }
-        return (unresolvedValue ?? value).hidingURLSecrets
-    }
+    package var shownValue: String { isHidden ? "[hidden]" : (unresolvedValue ?? value).hidingURLSecrets }
+
+    /// Nobody knows which settings of Kafka's plug-ins hold secrets. That includes the parameters of config providers.
+    var isHidden: Bool { isSecret || isOfPlugIn || ConfigProviders.isOwn(key) && key.contains(".param.") }
 
     /// Whether it configures one of Kafka's plug-ins, and so has no effect here.
     var isOfPlugIn: Bool { KafkaOnly.isOfPlugIn(ListenerSettings.split(key)?.key ?? key) || key.contains(".confluent.") }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import NodeConfig
+import Platform
 
 /// The `martlet serve` process of this container. A health check inherits neither its flags nor the variables that a start script exports,
 /// so it reads both from `/proc`.
@@ -12,7 +13,8 @@ enum ContainerNode {
         guard Variables.ofProcess[Variables.containerDefaults] != nil, let own = identity(of: "/proc/self") else { return nil }
         for id in try FileManager.default.contentsOfDirectory(atPath: "/proc").compactMap({ Int32($0) }).sorted() {
             let process = "/proc/\(id)"
-            guard identity(of: process) == own, let words = try strings(in: "\(process)/cmdline")?.dropFirst(), words.first == "serve",
+            guard identity(of: process) == own, let words = try strings(in: ProcessArguments.path(of: process))?.dropFirst(),
+                words.first == "serve",
                 let variables = try strings(in: "\(process)/environ"), chdir("\(process)/cwd") == 0
             else { continue }
             let serve = try Serve.parse(Array(words.dropFirst()))
