@@ -5,8 +5,8 @@
 # The console is at http://127.0.0.1:9095, 9105 and 9115, or at CONSOLE_PORT_1, _2 and _3 of docker/.env. Its users may do what a Kafka client
 # without credentials may do. With compose.secure.yaml, they log in with the admin token and their password instead.
 #
-# Probes and Prometheus need no token. The other pages of the admin port, such as the log and the settings, need the one in
-# /etc/martlet/tls/admin.token. Name this file last.
+# Probes need no token, and without compose.secure.yaml neither does Prometheus. The other pages of the admin port, such as the log and the
+# settings, need the one in /etc/martlet/tls/admin.token. Name this file last.
 x-node: &node
   depends_on:
     token: { condition: service_completed_successfully }

@@ -21,6 +21,6 @@ x-settings: &settings
 services:
   # The profile keeps this service from starting: no certificates are needed.
   certs: { profiles: [tls] }
-  martlet-1: { depends_on: !reset {}, environment: *settings }
-  martlet-2: { depends_on: !reset {}, environment: *settings }
-  martlet-3: { depends_on: !reset {}, environment: *settings }
+  martlet-1: { depends_on: { certs: !reset {} }, environment: *settings }
+  martlet-2: { depends_on: { certs: !reset {} }, environment: *settings }
+  martlet-3: { depends_on: { certs: !reset {} }, environment: *settings }

@@ -1,11 +1,13 @@
 """The container image, the shipped Compose files and the README's first steps, on a real Docker engine."""
 
 import contextlib
+import dataclasses
 import json
 import os
 import re
 import shlex
 import shutil
+import socket
 import sys
 import warnings
 from collections.abc import Iterator
@@ -13,6 +15,7 @@ from pathlib import Path
 
 import pytest
 import requests
+import yaml
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
@@ -21,6 +24,7 @@ from harness.containers import docker, succeeds
 from harness.examples import PREPARE, example
 from harness.manual import FENCED, commented_lines, copy_checkout, runnable_blocks
 from harness.node import ROOT
+from harness.secured_node import DENIED, TOPIC, SecuredNode
 from harness.terminal import Terminal
 from harness.waiting import DEADLINE, until
 
@@ -361,19 +365,57 @@ def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(
 
 
 @pytest.mark.usefixtures("certs_image")
-def test_the_secured_compose_cluster_opens_only_probes_and_metrics(scratch: Path) -> None:
-    (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\n")
-    compose = ["compose", "--env-file", scratch / "env", "--file", ROOT / "docker/compose.yaml", "--file", ROOT / "docker/compose.secure.yaml"]
-    inside = [*compose, "exec", "-T", "martlet-2"]
+def test_the_secured_compose_cluster_with_every_feature_opens_only_its_probes(scratch: Path) -> None:
+    """HAProxy, Prometheus and Grafana have no image here, so only their networks and mounts are checked."""
+    containers.import_seaweedfs(scratch, "test")
+    (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\nSEAWEEDFS_VERSION=test\n")
+    files = [f"--file={ROOT}/docker/compose{part}.yaml" for part in ("", ".secure", ".seaweedfs", ".haproxy", ".console")]
+    compose = ["compose", "--env-file", scratch / "env", *files]
+    inside = [*compose, "exec", "-T", "martlet-1"]
+
+    def address(service: str, network: str) -> str:
+        return json.loads(docker("inspect", f"martlet-{service}-1"))[0]["NetworkSettings"]["Networks"][f"martlet_{network}"]["IPAddress"]
+
+    def reaches(network: str, host: str, port: int) -> bool:
+        return succeeds("run", "--rm", "--no-healthcheck", f"--network=martlet_{network}", IMAGE, "nc", "-z", "-w", "2", host, str(port))
+
     try:
-        docker(*compose, "up", "--no-build", "--pull", "never", "--wait", "--wait-timeout", DEADLINE)
-        token = docker(*inside, "cat", "/etc/martlet/tls/admin.token").strip()
-        for page in ("live", "ready", "metrics"):
-            assert docker(*inside, "wget", "-qO-", f"http://martlet-1:9095/{page}")
-        for page in ("status", "debug/connections", "debug/raft", "debug/settings", "debug/logs", "log-level"):
-            request = [*inside, "wget", "-qO-", f"http://martlet-1:9095/{page}"]
-            assert "401" in docker(*request, status=1), page
-            assert docker(*request, "--header", f"Authorization: Bearer {token}")
+        docker(*compose, "up", "--no-build", "--pull", "never", "--wait", "--wait-timeout", DEADLINE, "seaweedfs", "martlet-1", "martlet-2", "martlet-3")
+        docker(*compose, "cp", "martlet-1:/etc/martlet/tls/ca.pem", scratch)
+        password, token = (docker(*inside, "cat", f"/etc/martlet/tls/admin.{name}") for name in ("password", "token"))
+        host = SecuredNode("127.0.0.1", str(scratch / "ca.pem"), password, token)
+        host.fill(9093, 9096, "--config=remote.storage.enable=true", f"--config=seaweedmq.topic=shop/{TOPIC}")
+        host.administer(9093, "archive", "flush")
+        assert TOPIC in docker(*inside, "martlet", "archive", "list")
+        assert published_ports() == {f"127.0.0.1:{port + step}" for port in (9093, 9095, 9096) for step in (0, 10, 20)}
+        host.check_client_port(9093)
+        host.check_registry_port(9096)
+        host.check_admin_port(9095)
+
+        # What an application's container can reach.
+        tables = [line.split() for line in docker(*inside, "cat", "/proc/net/tcp", "/proc/net/tcp6").splitlines()]
+        listening = {int(row[1].partition(":")[2], 16) for row in tables if row[3] == "0A" and not row[1].partition(":")[0].strip("0")}
+        assert listening == {8081, 9092, 9093, 9094, 9095, 9096}
+        node = dataclasses.replace(host, host=address("martlet-1", "default"))
+        node.check_peer_port(9094)
+        with socket.create_connection((node.host, 9096), DEADLINE) as balanced, contextlib.suppress(ConnectionResetError):
+            balanced.sendall(b"PROXY TCP4 127.0.0.1 127.0.0.1 1 9096\r\n")
+            assert balanced.recv(1) == b"", "only HAProxy may name a client's address"
+        application = ["run", "--rm", "--no-healthcheck", "--network=martlet_default", f"--volume={scratch}/ca.pem:/ca.pem:ro"]
+        consume = [IMAGE, "consume", TOPIC, "--bootstrap=martlet-1:9092", "--tls-ca=/ca.pem", "--timeout=5"]
+        assert "requires authentication" in docker(*application, *consume, status=1)
+        login = [f"--env=MARTLET_USER={DENIED[0]}", f"--env=MARTLET_PASSWORD={DENIED[1]}"]
+        assert "AUTHORIZATION_FAILED" in docker(*application, *login, *consume, status=1)
+        store = address("seaweedfs", "store")
+        assert reaches("store", store, 8888) and not reaches("default", "seaweedfs", 8888)
+        assert not [port for port in (8080, 8333, 8888, 9333, 17777, 18888) if reaches("default", store, port)]
+        assert "martlet-secret" not in docker(*inside, "cat", "/etc/martlet/store/credentials")
+
+        services = json.loads(docker(*compose, "--profile=observe", "config", "--format=json"))["services"]
+        assert [list(services[name]["networks"]) for name in ("prometheus", "grafana", "haproxy")] == [["monitoring"], ["monitoring"], ["balancer"]]
+        scraper = ["run", "--rm", "--no-healthcheck", "--user=65534", "--volume=martlet_prometheus-token:/etc/martlet:ro", IMAGE]
+        [job] = yaml.safe_load((ROOT / "docker/prometheus.secure.yaml").read_text())["scrape_configs"]
+        assert docker(*scraper, "cat", job["authorization"]["credentials_file"]) == token
     finally:
         print(docker(*compose, "logs", "--tail", "40"))
         docker(*compose, "down", "--volumes", "--timeout", "0")
@@ -396,6 +438,14 @@ def test_a_mounted_file_another_admin_port_and_any_user_leave_the_node_healthy_a
     with running(*options, IMAGE, "serve", "--admin-listen", "127.0.0.1:7000") as name:
         produce({"bootstrap.servers": "127.0.0.1:9092"}, range(1))
         assert "PartitionCount: 2" in docker("exec", name, "kafka-topics", "--bootstrap-server", "localhost:9092", "--describe")
+
+
+def test_the_health_check_reads_the_secret_flags_that_the_process_list_hides() -> None:
+    jaas = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="s3cret";'
+    flags = ["--listen=SASL_PLAINTEXT://0.0.0.0:9092", "--set=sasl.enabled.mechanisms=PLAIN", "--admin-listen=127.0.0.1:7000"]
+    with running(IMAGE, "serve", *flags, f"--set=listener.name.sasl_plaintext.plain.sasl.jaas.config={jaas}") as name:
+        docker("exec", name, "martlet", "health")
+        assert "jaas.config=***" in docker("exec", name, "cat", "/proc/1/cmdline")
 
 
 def test_the_health_checks_and_the_volume_of_kafkas_images_work() -> None:

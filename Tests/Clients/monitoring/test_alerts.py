@@ -64,6 +64,7 @@ def error_case(server: str, minutes: int, firing: str) -> dict[str, object]:
 def test_the_compose_deployment_loads_valid_rules() -> None:
     promtool("check", "config", ROOT / "docker/prometheus.yaml")
     promtool("check", "rules", RULES)
+    promtool("check", "config", "--syntax-only", ROOT / "docker/prometheus.secure.yaml")
     assert "rule_files: [alerts.yaml]" in (ROOT / "docker/prometheus.yaml").read_text()
     assert "./alerts.yaml:/etc/prometheus/alerts.yaml:ro" in (ROOT / "docker/compose.yaml").read_text()
 
