@@ -62,5 +62,5 @@ class Development(Scenario):
         release.martlet("produce", "orders", "--partition", "1", "--value", "first")
         release.helm(*upgrade, stdin=json.dumps({"martlet": values | {"auth": {"enabled": True}}}))
         release.helm("test", "--logs")
-        release.roll_back(1)
+        release.roll_back_to_less_protection(1)
         require(release.martlet("consume", "orders") == "first\n" and len(release.pods()) == 1, "the record is lost")

@@ -150,6 +150,18 @@ class Release:
             raise
         self.values = json.loads(run(*self.helm_command, "get", "values", self.name, "--output", "json"))
 
+    def roll_back_to_less_protection(self, revision: int) -> None:
+        """Requires a refusal, and consents with the printed command."""
+        try:
+            self.roll_back(revision)
+        except Failure as failure:
+            if not (consent := re.search(r"kubectl -n \S+ annotate --overwrite statefulset \S+ martlet/allow-security-downgrade=\d+", str(failure))):
+                raise
+            self.shell(consent[0])
+        else:
+            raise Failure("the rollback has removed protection without consent")
+        self.roll_back(revision)
+
     def evict(self, node: int) -> str:
         name = self.pod(node)
         eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})

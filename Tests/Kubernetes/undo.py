@@ -38,6 +38,9 @@ class Undo(Scenario):
         self.release.values = self.original
         self.release.apply()
 
+    def roll_back(self) -> None:
+        self.release.roll_back(self.revision)
+
     def by_upgrade(self) -> None:
         """Changed, and undone by an upgrade"""
         self.release.apply(**self.changes)
@@ -49,7 +52,7 @@ class Undo(Scenario):
         """Changed, and undone by a rollback"""
         self.release.apply(**self.changes)
         self.expect(True)
-        self.release.roll_back(self.revision)
+        self.roll_back()
         self.expect(False)
 
     def stuck_by_upgrade(self) -> None:
@@ -61,7 +64,7 @@ class Undo(Scenario):
     def interrupted_by_rollback(self) -> None:
         """Helm is killed halfway, and a rollback undoes the change"""
         self.release.interrupt(self.has_begun, kill=True, **self.changes)
-        self.release.roll_back(self.revision)
+        self.roll_back()
         self.expect(False)
 
 
@@ -150,10 +153,13 @@ class Authentication(Undo):
     def upgrade_back(self) -> None:
         with refused("set allowSecurityDowngrade=true"):
             super().upgrade_back()
-        with refused("set allowSecurityDowngrade=true"):
+        with refused("martlet/allow-security-downgrade"):
             self.release.roll_back(self.release.history()[-1]["revision"])
         self.release.apply(allowSecurityDowngrade=True)
         self.release.values = self.original
+
+    def roll_back(self) -> None:
+        self.release.roll_back_to_less_protection(self.revision)
 
     def abandon_downgrade(self) -> None:
         """Turning it off gets stuck, and a rollback secures the cluster again"""
@@ -163,7 +169,7 @@ class Authentication(Undo):
         release.interrupt(self.has_begun, auth={"enabled": False}, allowSecurityDowngrade=True, **self.obstacle())
         release.roll_back(secured)
         self.expect(True)
-        release.roll_back(self.revision)
+        self.roll_back()
 
     def roll_back_after_refusal(self) -> None:
         """A reused consent does not count, and a rollback after that refusal leaves no external Service"""
@@ -171,9 +177,9 @@ class Authentication(Undo):
         release.apply(**self.changes, external={"mode": "single", "type": "ClusterIP", "host": "kafka"}, allowSecurityDowngrade=True)
         with self.refusal("set allowSecurityDowngrade=again"):
             release.apply(auth={}, external={})
-        with self.refusal("set allowSecurityDowngrade=again"):
+        with self.refusal("martlet/allow-security-downgrade"):
             release.roll_back(release.history()[-1]["revision"])
-        release.roll_back(self.revision)
+        self.roll_back()
         self.expect(False)
         require("-ext-bootstrap" not in release.services() and "EXTERNAL://0.0.0.0" not in json.dumps(release.pods()), "external access remains")
 

@@ -16,7 +16,7 @@ rebalance: true
 # It also refuses an upgrade while `martlet cluster status --may-stop any` forbids a stop, for example because a disk is failing.
 # It counts for one upgrade: if the last one had true, set it to `again`. A rollback ignores this value.
 allowOutage: false
-# Lets one upgrade turn off authentication or ACLs, in the same way. A rollback needs no such consent.
+# Lets one upgrade turn off authentication or ACLs, in the same way. A rollback ignores it, and prints how to consent.
 allowSecurityDowngrade: false
 # Serves the schema registry on port 8081 of the bootstrap Service, with the TLS and the users of the clients.
 schemaRegistry: true

@@ -86,11 +86,23 @@ def test_every_alert_is_limited_to_the_job_of_the_release() -> None:
         ({"tls": {"source": "secret"}}, "tls.existingSecret"),
         ({"external": {"mode": "single", "host": "kafka.example.com"}}, "would have full access"),
         ({"external": {"mode": "perNode", "host": "kafka.example.com"}, "auth": {"enabled": True}}, "its own external.host"),
+        ({"auth": {"enabled": True}, "config": {"proxy.protocol.listeners": "INTERNAL"}}, "proxy.protocol.trusted.addresses"),
+        ({"config": {"ssl.client.auth": "required", "proxy.protocol.listeners": "INTERNAL"}}, "proxy.protocol.trusted.addresses"),
+        ({"config": {"super": {"users": "User:root"}}}, "set auth.enabled=true, or remove super.users"),
+        ({"extraEnv": [{"name": "MARTLET_SET_sasl_enabled_mechanisms", "value": "PLAIN"}]}, "or remove sasl.enabled.mechanisms"),
     ],
 )
 def test_invalid_values_are_rejected(values: dict[str, object], complaint: str) -> None:
     done = helm_template(values)
     assert done.returncode != 0 and complaint in done.stderr
+
+
+def test_the_remedies_for_settings_that_a_node_refuses_are_accepted() -> None:
+    proxied = {"proxy.protocol.listeners": "INTERNAL"}
+    render(config=proxied)
+    secured = {"auth": {"enabled": True}}
+    render(**secured, config=proxied | {"proxy.protocol.trusted.addresses": "*", "super.users": "User:root", "sasl.enabled.mechanisms": "SCRAM-SHA-512"})
+    render(**secured, config=proxied, extraEnv=[{"name": "MARTLET_SET_proxy_protocol_trusted_addresses", "value": "10.0.0.0/8"}])
 
 
 def test_labels_annotations_and_templates_reach_every_pod() -> None:

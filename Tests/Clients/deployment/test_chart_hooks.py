@@ -1,7 +1,9 @@
 """The Helm chart's hooks, with real nodes and a mock of the Kubernetes API."""
 
+import base64
 import contextlib
 import json
+import re
 import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -196,12 +198,31 @@ def test_turning_authentication_off_deletes_no_user_and_prepares_the_cluster(hoo
     hooks.set_running(running, [running] * 3)
     assert not hooks.refusal(running, "configure")
     assert "set allowSecurityDowngrade=true" in hooks.refusal(wanted)
+    refusal = hooks.refusal(hooks.release(allowSecurityDowngrade=True), "rollback")
+    assert "removes protection from the cluster (SASL ACLs)" in refusal
     assert "security.downgrade.enable" not in secured.martlet("cluster", "configure")
+    [(name, value)] = re.findall(r"kubectl -n prod annotate --overwrite statefulset martlet (\S+)=(\S+)", refusal)
+    hooks.api.resources["statefulsets/martlet"]["metadata"]["annotations"][name] = value
     assert not hooks.refusal(wanted, "rollback")
     assert "security.downgrade.enable" in secured.martlet("cluster", "configure")
     assert "billing" in secured.martlet("users", "list")
     assert not hooks.refusal(running, "configure")
     assert "security.downgrade.enable" not in secured.martlet("cluster", "configure"), "the downgrade was abandoned"
+    hooks.set_running(running, [running] * 3)
+    hooks.api.resources["statefulsets/martlet"]["metadata"]["annotations"][name] = value
+    assert "removes protection" in hooks.refusal(wanted, "rollback"), "the consent was for an earlier generation"
+
+
+@pytest.mark.usefixtures("secured")
+def test_the_consents_of_the_last_chart_count_as_used(hooks: Hooks) -> None:
+    running = hooks.release(auth=auth())
+    hooks.set_running(running, [running] * 3)
+    hooks.api.resources["secrets/martlet-ledger"] = {"data": {"allowSecurityDowngrade": base64.b64encode(b"true").decode()}}
+    assert "allowSecurityDowngrade=again" in hooks.refusal(hooks.release(allowSecurityDowngrade=True))
+    assert not hooks.refusal(hooks.release(auth=auth(), allowSecurityDowngrade=True), "configure")
+    assert "allowSecurityDowngrade=again" in hooks.refusal(hooks.release(allowSecurityDowngrade=True))
+    used = base64.b64decode(hooks.api.resources["secrets/martlet-ledger"]["data"]["allowSecurityDowngrade"])
+    assert used == b"always", "the word with which that chart's rollback hook consents"
 
 
 def test_an_upgrade_denies_nothing_before_helm_has_applied_it(hooks: Hooks, secured: Node) -> None:

@@ -1,6 +1,7 @@
 """Renders the Helm chart, and runs its hooks without Kubernetes."""
 
 import base64
+import copy
 import json
 import os
 import shutil
@@ -44,6 +45,8 @@ class Hooks:
         """Where the hooks find every node."""
         self.printed = ""
         """The output of the last hook."""
+        self.generation = 0
+        """That of the StatefulSet."""
         (directory / "martlet").symlink_to(os.path.abspath(binary()))
         self.mount("api/token", TOKEN)
         shutil.copy(self.certificates.ca, directory / "api/ca.crt")
@@ -74,7 +77,10 @@ class Hooks:
             metadata = {"name": f"martlet-{number}", "generateName": "martlet-", "labels": {"controller-revision-hash": revision(release)}}
             return template | {"metadata": template["metadata"] | metadata, "status": {"conditions": [{"type": "Ready", "status": str(number not in down)}]}}
 
-        self.api.resources["statefulsets/martlet"] = applied["StatefulSet/martlet"] | {"status": {"updateRevision": revision(applied)}}
+        self.generation += 1
+        metadata = copy.deepcopy(applied["StatefulSet/martlet"]["metadata"]) | {"generation": self.generation}
+        status = {"updateRevision": revision(applied), "observedGeneration": self.generation}
+        self.api.resources["statefulsets/martlet"] = applied["StatefulSet/martlet"] | {"metadata": metadata, "status": status}
         self.api.resources["configmaps/martlet"] = applied["ConfigMap/martlet"]
         self.api.resources["pods"] = {"items": [pod(number, release) for number, release in enumerate(pods)]}
 

@@ -4,6 +4,7 @@ observe
 load_ledger
 record_password
 record replicas "$REPLICAS"
+withdraw_old_consents
 use_up_consents
 if has_access_work || [ -n "$TOPICS$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then
     # Without --wait, the nodes may still be restarting.

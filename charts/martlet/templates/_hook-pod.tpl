@@ -121,13 +121,9 @@ TOPICS: {{ include "martlet.topics" . | toJson }}
 REBALANCE: {{ .Values.rebalance }}
 SERVICES: {{ include "martlet.variableServices" . | toJson }}
 {{- if eq $hook "rollback" }}
-{{- /* The consent to one upgrade's outage does not cover a later rollback. */}}
+{{- /* The consents to one upgrade do not cover a later rollback. */}}
 ALLOW_OUTAGE: false
-{{- /* A rollback needs no consent, unless its target is an upgrade that was refused for the lack of it. */}}
-{{- $lost := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" "metadata" "annotations" "martlet/protections" "" | splitList "\n" }}
-{{- range include "martlet.protections" . | splitList "\n" }}{{ $lost = without $lost . }}{{ end }}
-{{- $used := lookup "v1" "Secret" .Release.Namespace (print $name "-ledger") | dig "data" "allowSecurityDowngrade" "" | default "" | b64dec }}
-ALLOW_DOWNGRADE: {{ if and $lost (has (toString .Values.allowSecurityDowngrade) (list "false" $used)) }}false{{ else }}always{{ end }}
+ALLOW_DOWNGRADE: false
 {{- else }}
 ALLOW_OUTAGE: {{ .Values.allowOutage }}
 ALLOW_DOWNGRADE: {{ .Values.allowSecurityDowngrade }}

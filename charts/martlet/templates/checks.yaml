@@ -35,6 +35,30 @@
 {{- end }}
 {{- if eq (int .Values.replicas) 2 }}{{ fail "two nodes survive no failure: set replicas to 1 for development, or to at least 3" }}{{ end }}
 
+{{- /* A node refuses to start with these settings, so an upgrade would leave the first pod down. */}}
+{{- $set := dict }}
+{{- range $key, $value := include "martlet.settings" . | fromYaml }}
+  {{- if $value }}{{ $_ := set $set $key (toString $value) }}{{ end }}
+{{- end }}
+{{- range .Values.extraEnv }}
+  {{- if and (hasPrefix "MARTLET_" .name) (or .value .valueFrom) }}
+    {{- $_ := set $set (regexReplaceAll "^MARTLET_(SET_)?" .name "" | lower | replace "_" ".") (.value | default "from a reference") }}
+  {{- end }}
+{{- end }}
+{{- if and (or (get $set "authorizer.class.name") (include "martlet.protections" .)) (get $set "proxy.protocol.listeners") }}
+  {{- if not (get $set "proxy.protocol.trusted.addresses") }}
+    {{- fail "config: any pod could claim a client's address: list the load balancers in proxy.protocol.trusted.addresses, or set it to * if only they can reach the listener" }}
+  {{- end }}
+{{- end }}
+{{- if and (get $set "super.users") (not (get $set "authorizer.class.name")) }}
+  {{- fail "config: super.users protects nothing without ACLs: set auth.enabled=true, or remove super.users" }}
+{{- end }}
+{{- range list "sasl.enabled.mechanisms" "first-user.name" }}
+  {{- if and (not $.Values.auth.enabled) (get $set .) (ne (get $set .) "GSSAPI") }}
+    {{- fail (printf "config: %s protects nothing without authentication: set auth.enabled=true, or remove %s" . .) }}
+  {{- end }}
+{{- end }}
+
 {{- /* Kubernetes would reject this only after the hook has decommissioned nodes. */}}
 {{- with dig "metadata" "annotations" "martlet/storage" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
   {{- if ne . (toJson $.Values.storage) }}{{ fail (printf "storage must remain %s: to grow the volumes, edit their claims" .) }}{{ end }}

@@ -5,7 +5,10 @@ lost_protections() { without "$(each "$(pods exists)" protections)" "$PROTECTION
 
 check_downgrade() {
     [ -n "$(lost_protections)" ] || return 0
-    if ! has_consent allowSecurityDowngrade; then
+    if [ "$HOOK" = rollback ]; then
+        has_rollback_consent || refuse "This revision removes protection from the cluster ($(lost_protections | xargs))." \
+            "If you intend that, run this command, and then repeat the rollback:" "  $(rollback_consent_command)"
+    elif ! has_consent allowSecurityDowngrade; then
         refuse "These values remove protection from the cluster ($(lost_protections | xargs))." \
             "If you intend that, set $(fresh_consent allowSecurityDowngrade) in an upgrade."
     fi

@@ -8,9 +8,10 @@
 #   replicas            the number of nodes that the volumes belong to
 #   joining, leaving    nodes that were being added or decommissioned. An added one stays here until it has its share
 #   downgrade           not empty if a hook has set security.downgrade.enable
-#   allow...            the consents that an upgrade has used
+#   used-allow...       the consents that an upgrade has used
+#   allow...            the same, for the hooks of chart 0.8.0 and earlier
 declare -A ledger=([passwords]="" [users]="" [acls]="" [topic-settings]="" [replicas]="" [joining]="" [leaving]="" [downgrade]="")
-ledger+=([allowOutage]="" [allowSecurityDowngrade]="")
+ledger+=([used-allowOutage]="" [used-allowSecurityDowngrade]="" [allowOutage]="" [allowSecurityDowngrade]="")
 
 load_ledger() {
     local key
@@ -18,6 +19,10 @@ load_ledger() {
     for key in "${!ledger[@]}"; do
         ledger[$key]=$(field "ledger.data.$key" | base64 -d)
     done
+    # An earlier chart has run last.
+    if [ "${ledger[allowSecurityDowngrade]}" != always ]; then
+        for key in allowOutage allowSecurityDowngrade; do ledger[used-$key]=${ledger[$key]:-${ledger[used-$key]}}; done
+    fi
 }
 
 recorded() { printf '%s' "${ledger[$1]}"; }
