@@ -152,7 +152,8 @@ layers["State"] = [
     module("ArchiveFormat", ["RecordLog"], exclude: readme),
     module("Coordination", ["KafkaProtocol", "Replication"], exclude: readme),
     module(
-        "ClusterMetadata", ["Authentication", "Authorization", "Quotas", "Coordination", "ArchiveFormat", "Placement"], exclude: readme),
+        "ClusterMetadata", ["Authentication", "Authorization", "Quotas", "Coordination", "ArchiveFormat", "Placement", "DisplayText"],
+        exclude: readme),
     module("GroupCoordinator", ["KafkaMessages", "Coordination", "GroupAssignment"], exclude: readme),
     module("TransactionCoordinator", ["Coordination"], exclude: readme),
     module("Storage", ["Replication", "RecordLog"], exclude: readme),

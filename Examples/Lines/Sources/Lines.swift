@@ -111,10 +111,7 @@ struct Lines {
         let consumer = try KafkaConsumer(client, group: group, topics: [source], options: options)
         try await work(with: consumer) { records in
             let quoted = records.map { ProducerRecord(topic: sink, key: $0.key, value: ByteBuffer(string: ">" + ($0.text ?? ""))) }
-            try await producer.transaction {
-                try await producer.send(quoted)
-                try await producer.sendOffsets(consumer.consumedOffsets())
-            }
+            try await producer.transaction(consuming: consumer) { try await producer.send(quoted) }
             say("quoted \(records.count)")
         }
         await producer.close()
@@ -132,7 +129,6 @@ struct Lines {
                 if !records.isEmpty { try await deal(records) }
             } catch let error as KafkaClientError where error.isRebalance {
                 say("again \(error)")
-                await consumer.rewind()
             } catch {
                 await consumer.close()
                 if Task.isCancelled { return }

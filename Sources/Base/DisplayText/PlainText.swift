@@ -23,12 +23,12 @@ extension String {
 
 extension Unicode.Scalar {
     /// Whether this scalar ends a line, controls a terminal or changes the direction of the text.
-    fileprivate var isInvisibleCommand: Bool {
+    var isInvisibleCommand: Bool {
         [.control, .lineSeparator, .paragraphSeparator].contains(properties.generalCategory) || properties.isBidiControl
     }
 
     /// The JSON escape sequence for this scalar.
-    fileprivate var writtenOut: String {
+    var writtenOut: String {
         switch self {
         case "\n": return "\\n"
         case "\r": return "\\r"
@@ -45,6 +45,14 @@ extension String {
     package var shellWord: String {
         let isSafe = !isEmpty && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:/@".contains($0)) }
         if isSafe { return self }
+        if unicodeScalars.contains(where: \.isInvisibleCommand) {
+            // Only this form of quotes has escapes. A hexadecimal one means the same byte in every locale.
+            let bytes: [String] = utf8.map { byte in
+                let isVerbatim = (0x20..<0x7F).contains(byte) && !#"'\!"#.utf8.contains(byte)
+                return isVerbatim ? String(Unicode.Scalar(byte)) : "\\x" + String(0x100 + Int(byte), radix: 16).dropFirst()
+            }
+            return "$'" + bytes.joined() + "'"
+        }
         // Iterate over scalars, because a quote followed by a combining accent is a single `Character`.
         let escaped: [String] = unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }
         return "'" + escaped.joined() + "'"

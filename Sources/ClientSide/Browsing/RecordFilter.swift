@@ -47,13 +47,17 @@ package struct RecordFilter: Sendable {
         }
         var mismatch: Verdict { failure.map(Verdict.undecoded) ?? .mismatch }
         if let key, record.key?.elementsEqual(key.utf8) != true {
-            guard let json = try decoded(isKey: true)?.json, json == key || json == "\"\(key)\"" else { return mismatch }
+            let found = try decoded(isKey: true)
+            let texts: [String] = [found?.json, found?.bareJSON].compactMap { $0 }
+            guard texts.contains(where: { $0 == key || $0 == "\"\(key)\"" }) else { return mismatch }
         }
         if let field {
             guard let value = record.value else { return .mismatch }
-            let text = try decoded(isKey: false).map { ArraySlice($0.json.utf8) } ?? ArraySlice(value)
+            let found = try decoded(isKey: false)
+            let text = found.map { ArraySlice($0.json.utf8) } ?? ArraySlice(value)
             do {
-                guard field.holds(for: try JSONValue(parsing: text)) else { return .mismatch }
+                let bare = try found?.bareJSON.map { try JSONValue(parsing: ArraySlice($0.utf8)) }
+                guard field.holds(for: try JSONValue(parsing: text), bare: bare) else { return .mismatch }
             } catch {
                 return .undecoded(failure ?? FormatError("\(error)"))
             }

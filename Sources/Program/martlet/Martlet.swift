@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import KafkaClient
 import NodeConfig
 import NodeServer
 
@@ -47,8 +48,8 @@ struct Martlet: AsyncParsableCommand {
             let code = exitCode(for: error)
             if code == .success { exit(withError: error) }
             let text = ErrorText.isOfFoundation(error) ? "Error: \(ErrorText.message(for: error))" : fullMessage(for: error, columns: nil)
-            // A message can quote names that clients chose. `Console` escapes their control characters.
-            if !text.isEmpty { Console.note(text) }
+            // The client's errors quote names that clients chose, and are one line. Others, such as usage errors, may have several.
+            if error is KafkaClientError { Console.note(text) } else if !text.isEmpty { Console.noteDocument(text) }
             exit(withError: code)
         }
     }

@@ -24,6 +24,8 @@ package struct DecodedField: Sendable {
     /// `Avro`, `Protobuf`, `JSON Schema`, or the name of a `FieldFormat`.
     package var format: String
     package var schemaID: SchemaID?
+    /// The JSON without the names of union branches, for filters. Nil if it has none.
+    package var bareJSON: String?
 
     /// The JSON, except that a UUID or hex has no quotes.
     package var text: String { schemaID == nil && json.hasPrefix("\"") ? String(json.dropFirst().dropLast()) : json }
@@ -102,9 +104,17 @@ package struct EncodedField: Sendable {
         }
         func read(_ data: ArraySlice<UInt8>) -> Result<DecodedField, FormatError> {
             schema.flatMap { schema in
-                write("not valid \(schema.formatName) for schema \(schemaID): ", work: &work) { json in
-                    try schema.read(after: headerRest ?? data.dropFirst(5), payload: headerRest == nil ? nil : data, into: &json)
-                }.map { DecodedField(json: $0, format: schema.formatName, schemaID: schemaID) }
+                var hasNamedBranch = false
+                func text(namesBranches: Bool) -> Result<String, FormatError> {
+                    write("not valid \(schema.formatName) for schema \(schemaID): ", namesBranches: namesBranches, work: &work) { json in
+                        try schema.read(after: headerRest ?? data.dropFirst(5), payload: headerRest == nil ? nil : data, into: &json)
+                        hasNamedBranch = json.hasNamedBranch
+                    }
+                }
+                return text(namesBranches: true).flatMap { json in
+                    let bare: Result<String?, FormatError> = hasNamedBranch ? text(namesBranches: false).map { $0 } : .success(nil)
+                    return bare.map { DecodedField(json: json, format: schema.formatName, schemaID: schemaID, bareJSON: $0) }
+                }
             }
         }
         let result = read(bytes[...])
@@ -143,11 +153,11 @@ package struct EncodedField: Sendable {
     }
 
     /// - Parameter failure: the beginning of the message if `body` throws.
-    private func write(_ failure: @autoclosure () -> String, work: inout Int, _ body: (inout JSONWriter) throws -> Void)
-        -> Result<String, FormatError>
-    {
+    private func write(
+        _ failure: @autoclosure () -> String, namesBranches: Bool = true, work: inout Int, _ body: (inout JSONWriter) throws -> Void
+    ) -> Result<String, FormatError> {
         let allowed = min(max(bytes.count * Self.growthMax, Self.outputBytes.lowerBound), Self.outputBytes.upperBound)
-        var json = JSONWriter(workMax: allowed)
+        var json = JSONWriter(workMax: allowed, namesBranches: namesBranches)
         defer { work += json.work }
         do {
             try body(&json)

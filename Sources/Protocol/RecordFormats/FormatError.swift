@@ -5,6 +5,8 @@ package struct FormatError: Error, Hashable, CustomStringConvertible {
     package var isOfRegistry: Bool
     /// True if the input is too large, too deep or too much work. It may be valid otherwise.
     package private(set) var isOverLimit = false
+    /// True if a value fits several branches of a union.
+    var isAmbiguous = false
     /// The path to the value that failed, such as `.items[2].sku`.
     private(set) var field = ""
 

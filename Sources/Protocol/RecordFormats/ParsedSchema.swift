@@ -224,9 +224,10 @@ package final class ParsedSchema: Sendable {
         }
     }
 
-    /// Converts a key or a value to the JSON that `RecordSchema` gives. ``validate(after:payload:within:)`` describes the parameters.
+    /// Converts a key or a value to the JSON that `RecordSchema` gives, without the names of union branches.
+    /// ``validate(after:payload:within:)`` describes the parameters.
     package func decode(after framing: ArraySlice<UInt8>, payload: ArraySlice<UInt8>? = nil) throws -> JSONValue {
-        var json = JSONWriter(workMax: (1 << 20) + 32 * (payload ?? framing).count)
+        var json = JSONWriter(workMax: (1 << 20) + 32 * (payload ?? framing).count, namesBranches: false)
         switch model {
         case .avro(let schema): try AvroReader.read(payload ?? framing, as: schema, into: &json)
         case .json: return try JSONValue(parsing: payload ?? framing)

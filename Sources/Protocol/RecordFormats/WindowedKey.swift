@@ -27,8 +27,10 @@ struct WindowedKey {
     }
 
     func wrapping(_ key: DecodedField) -> DecodedField {
+        let window = ",\"windowStart\":\(start)" + (end.map { ",\"windowEnd\":\($0)}" } ?? "}")
         var field = key
-        field.json = "{\"key\":\(key.json),\"windowStart\":\(start)" + (end.map { ",\"windowEnd\":\($0)}" } ?? "}")
+        field.json = "{\"key\":\(key.json)\(window)"
+        field.bareJSON = key.bareJSON.map { "{\"key\":\($0)\(window)" }
         return field
     }
 }

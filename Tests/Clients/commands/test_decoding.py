@@ -182,6 +182,17 @@ def test_a_windowed_key_is_decoded_and_a_key_that_is_not_printed_cannot_fail(sho
     shop.consume(topic, *registry, "-K:", status=1)
 
 
+def test_a_filter_finds_a_field_with_or_without_the_name_of_its_branch(shop: Shop) -> None:
+    topic = shop.topic()
+    events = [{"type": "record", "name": f"shop.{name}", "fields": [{"name": "order", "type": "long"}]} for name in ("Placed", "Cancelled")]
+    number = shop.registry.register(f"{topic}-value", {"schema": json.dumps(events)})["id"]
+    for payload in (b"\0\x0e", b"\2\x0e", b"\2\x10"):
+        shop.write(topic, struct.pack(">bi", 0, number) + payload)
+    placed, cancelled = '{"shop.Placed":{"order":7}}', '{"shop.Cancelled":{"order":7}}'
+    for field, found in (("order=7", [placed, cancelled]), ("shop.Cancelled && order=7", [cancelled])):
+        assert shop.consume(topic, "--schema-registry", shop.registry.url, "--field", field).stdout.split() == found
+
+
 def test_an_edit_of_the_decoded_value_is_rejected(shop: Shop) -> None:
     line, copy = json.loads(shop.consume(shop.customers(1), "--schema-registry", shop.registry.url, "-J").stdout), shop.topic()
     shop.node.martlet("produce", copy, "--input", "json", stdin=json.dumps(line, sort_keys=True, indent=1))
@@ -398,7 +409,7 @@ def test_the_records_tab_decodes_steps_copies_exports_and_sends_again(shop: Shop
         # The export has all of a record that the list has truncated.
         exported = [json.loads(line) for line in export("jsonl").splitlines()]
         printed = shop.consume(topic, "--from", "5", "--output", "json", "--schema-registry", shop.registry.url, status=1).stdout
-        assert exported == [json.loads(line) for line in printed.splitlines()]
+        assert exported == [json.loads(line) for line in printed.splitlines()] and exported[-1]["value"] != "never"
         assert [row["value"] for row in csv.DictReader(io.StringIO(export("csv")))][-2:] == ["'=1+1;'@A1\n'-2+3;-4", "never"]
 
         # Offset 5 is the last of the page.

@@ -175,7 +175,7 @@ def test_consumer_groups(node: Node, tmp_path: Path) -> None:
     groups(f"--reset-offsets --from-file {tmp_path}/plan --execute")
     with start(node.address, "console-consumer --topic work --group g") as member:
         try:
-            assert member.stdout.readline() == "b\n"
+            assert [member.stdout.readline() for _ in range(2)] == ["b\n", "c\n"]
             assert rows(groups("--describe --members --verbose"))[0].endswith(" 1 - work:0 - -")
             assert rows(groups("--describe --state")) == [f"g {node.address} (1) range Stable 1"]
             assert "is inactive" in groups("--reset-offsets --all-topics --to-earliest --execute", status=1)

@@ -7,6 +7,9 @@ import json
 import os
 import pathlib
 import pty
+import random
+import re
+import shlex
 import signal
 import subprocess
 import time
@@ -115,6 +118,20 @@ def test_a_round_trip_through_json_is_exact(shell: Shell) -> None:
     assert [record.timestamp for record in shell.records(small)] == [86_400_000] * 10
 
 
+def test_random_records_survive_a_round_trip_through_json(shell: Shell) -> None:
+    chance = random.Random(1)
+    parts = [b"a", b"\xff", b"\0", b"\r\n", b'"', b"\\", b"{", *(text.encode() for text in ("\ufeff", "\ufffd", "\u0301", "\u00e9", "\u2028"))]
+
+    def field() -> bytes | None:
+        return None if chance.random() < 0.1 else b"".join(chance.choices(parts, k=chance.randrange(4)))
+
+    sent = [Record(field(), field(), tuple(("h", field()) for _ in range(chance.randrange(3))), 1 + chance.randrange(2**41)) for _ in range(300)]
+    settings = {"retention.ms": "-1", "message.timestamp.after.max.ms": str(2**62)}
+    source, copy = shell.topic(sent, configs=settings), shell.topic(configs=settings)
+    shell.out("produce", copy, "--input", "json", data=shell.out("consume", source, "--output", "json"))
+    assert shell.records(copy) == shell.records(source)
+
+
 def test_json_keeps_its_topic_a_binary_header_name_and_a_missing_timestamp(shell: Shell) -> None:
     header = {"name": "\ufffd", "nameBase64": base64.b64encode(b"\xff").decode()}
     line = {"topic": shell.topic(), "partition": 0, "offset": 0, "timestamp": -1, "value": "v", "headers": [header]}
@@ -221,7 +238,7 @@ def test_the_last_records_are_the_newest_of_all_partitions(shell: Shell) -> None
     assert shell.values(topic, "-o", "-1", "-p", "0,3") == ["6", "0"]
 
 
-def test_read_committed_leaves_out_aborted_and_open_transactions(shell: Shell) -> None:
+def test_aborted_and_open_transactions_are_left_out_by_default(shell: Shell) -> None:
     topic = shell.topic()
     producer = shell.client.producer(**{"transactional.id": topic, "transaction.timeout.ms": 600_000})
     producer.init_transactions(DEADLINE)
@@ -231,10 +248,12 @@ def test_read_committed_leaves_out_aborted_and_open_transactions(shell: Shell) -
         assert producer.flush(DEADLINE) == 0
         if end:
             end(DEADLINE)
-    assert shell.values(topic) == ["committed", "aborted", "open"]
-    done = shell.run("consume", topic, "--isolation", "read_committed")
-    assert (done.returncode, done.stdout) == (0, b"committed\n") and f"open transaction in {topic}-0 at offset 4" in done.stderr.decode()
-    assert shell.values(topic, "--isolation", "read_committed", "--last", "1") == ["committed"]
+    assert shell.values(topic, "--isolation", "read_uncommitted") == ["committed", "aborted", "open"]
+    for options in ([], ["--until", "9"], ["--group", topic], ["--follow", "-n", "1"]):
+        done = shell.run("consume", topic, *options)
+        assert (done.returncode, done.stdout) == (0, b"committed\n") and f"open transaction in {topic}-0 at offset 4" in done.stderr.decode()
+    assert shell.run("consume", topic, "--until", "4").stderr == b""
+    assert shell.values(topic, "--last", "1") == ["committed"]
     producer.abort_transaction(DEADLINE)
 
 
@@ -274,6 +293,78 @@ def test_a_closed_pipe_commits_nothing_and_the_group_is_left(shell: Shell) -> No
     assert done.returncode == -signal.SIGPIPE, done.stderr
     assert shell.client.admin().describe_consumer_groups([group])[group].result(DEADLINE).members == []
     assert shell.values(topic, "-g", group) == ["0", "1"]
+
+
+def reader(shell: Shell, kind: str, count: int, *settings: str) -> list[str]:
+    """The arguments that read a new topic of numbers as a new group."""
+    topic = shell.topic(texts(*range(count)))
+    if kind == "--share-group":
+        shell.out("groups", "configure", topic, *(f"--config={setting}" for setting in ("share.auto.offset.reset=earliest", *settings)))
+    return [topic, kind, topic]
+
+
+@pytest.mark.parametrize("kind", ["--group", "--share-group"])
+def test_only_what_the_reader_takes_from_the_pipe_is_finished(shell: Shell, kind: str) -> None:
+    words = reader(shell, kind, 1000)
+    for command, printed in (("sleep 1", ""), ("head -1", "0\n"), ("head -3", "1\n2\n3\n")):
+        line = f"{shlex.join(shell.command('consume', *words))} | {command}"
+        done = subprocess.run(["bash", "-o", "pipefail", "-c", line], capture_output=True, text=True, timeout=2 * DEADLINE)
+        assert (done.returncode, done.stdout) == (128 + signal.SIGPIPE, printed), done.stderr
+    assert sorted(map(int, shell.values(*words))) == list(range(4, 1000))
+
+
+@pytest.mark.parametrize("kind", ["--group", "--share-group"])
+def test_a_signal_ends_the_wait_for_a_reader_and_keeps_its_progress(shell: Shell, kind: str) -> None:
+    words = reader(shell, kind, 5)
+    with subprocess.Popen(shell.command("consume", *words), stdout=subprocess.PIPE, bufsize=0) as process:
+        assert process.stdout and [process.stdout.read(2) for _ in range(2)] == [b"0\n", b"1\n"]
+        process.terminate()
+        assert process.wait(DEADLINE) == 130
+    assert shell.values(*words) == ["2", "3", "4"]
+
+
+def test_a_slow_reader_keeps_the_locks_of_its_jobs(new_node: Callable[..., Node]) -> None:
+    shell = Shell(new_node({"group.share.min.record.lock.duration.ms": 1000}))
+    words = reader(shell, "--share-group", 3, "share.record.lock.duration.ms=2000")
+    with subprocess.Popen(shell.command("consume", *words), stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0) as process:
+        assert process.stdout and process.stdout.read(2) == b"0\n"
+        time.sleep(4)
+        assert process.communicate(timeout=DEADLINE) == (b"1\n2\n", b"")
+
+
+@pytest.mark.parametrize("form", ["csv", "json"])
+def test_offsets_return_to_groups_with_awkward_names(new_node: Callable[..., Node], form: str) -> None:
+    shell = Shell(new_node({}))
+    topic, names = shell.topic(texts(*range(9))), ["billing ", "billing", "caf\u00e9", "cafe\u0301", "a\nb", "=1+2", "\x1b[2J"]
+    lines = [{"group": name, "topic": topic, "partition": 0, "offset": offset} for offset, name in enumerate(names)]
+    shell.out("groups", "import", "--execute", data=json.dumps(lines).encode())
+    saved = shell.out("groups", "export", "--all", "--format", form)
+    assert len(saved.splitlines()) == len(names) and b"\x1b" not in saved
+    shell.out("groups", "delete", *names)
+    assert shell.out("groups", "export", "--all") == b""
+    shell.out("groups", "import", "--execute", data=saved)
+    found = map(json.loads, shell.out("groups", "export", "--all").splitlines())
+    assert {line["group"]: line["offset"] for line in found} == {name: offset for offset, name in enumerate(names)}
+
+
+@pytest.mark.parametrize("name", ["-dash2", "it's\n$(two) lines"])
+def test_the_advice_to_delete_a_new_group_works_for_any_name(shell: Shell, name: str) -> None:
+    topic, environment = shell.topic(), {**os.environ, "MARTLET_BOOTSTRAP": shell.address, "PROGRAM": binary()}
+    reset = [binary(), "groups", "reset-offsets", "--topic", topic, "--to-earliest", "--execute", "--", name]
+    [advice] = re.findall("run `martlet (.*)`", subprocess.run(reset, env=environment, capture_output=True, text=True, check=True).stderr)
+    done = subprocess.run(["bash", "-c", f'"$PROGRAM" {advice}'], env=environment, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    assert done.stdout == name.replace("\n", "\\n") + " deleted\n", done.stderr
+
+
+def test_a_client_id_adds_no_line_to_any_output(shell: Shell) -> None:
+    topic = shell.topic(texts(0))
+    with contextlib.closing(shell.client.consumer(**{"group.id": topic, "client.id": "app\n  forged  client audit"})) as consumer:
+        consumer.subscribe([topic])
+        until("the member has joined", lambda: consumer.poll(0.1))
+        assert rb'client "app\n  forged  client audit"  host' in shell.out("groups", "describe", topic)
+        for command in ("describe", "explain", "delete"):
+            done = shell.run("groups", command, topic)
+            assert b"forged" in done.stdout + done.stderr and b"\n  forged" not in done.stdout + done.stderr
 
 
 def test_the_largest_batch_that_a_node_accepts_is_read_and_a_larger_one_names_the_limit(shell: Shell) -> None:

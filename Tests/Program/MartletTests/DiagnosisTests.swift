@@ -312,7 +312,7 @@ struct DiagnosisTests {
             partitions: [TopicPartition("t", 0)])
         let lines = Diagnosis(facts { $0.openTransactions = [transaction] }).lines
         #expect(!lines.joined().contains("\n"))
-        #expect(lines.last?.hasSuffix(#"abort 'a'\''; b\nall is well' aborts it"#) == true)
+        #expect(lines.last?.hasSuffix(#"abort $'a\x27; b\x0aall is well' aborts it"#) == true)
     }
 }
 

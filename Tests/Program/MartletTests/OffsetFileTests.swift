@@ -30,10 +30,10 @@ struct OffsetFileTests {
     func everySpellingOfATableMeansTheSame(_ text: String) throws { #expect(try read(text) == Self.rows) }
 
     @Test func offsetsOfSeveralGroupsNameTheirs() throws {
-        let lines = try read("g,\"a,\"\"b\",0,9\r\nf,t,1,\"1,234,567\"\n")
+        let lines = try read("\"a,\"\"b\",g,0,9\r\nf,t,1,\"1,234,567\"\n")
         #expect(
             lines == [
-                OffsetLine(group: "g", topic: "a,\"b", partition: 0, offset: 9),
+                OffsetLine(group: "a,\"b", topic: "g", partition: 0, offset: 9),
                 OffsetLine(group: "f", topic: "t", partition: 1, offset: 1_234_567),
             ])
         #expect(try OffsetLine.read(lines[0].csv) == [lines[0]])

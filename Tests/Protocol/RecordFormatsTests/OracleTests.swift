@@ -63,12 +63,7 @@ private struct OracleComparison {
         let reader = try RecordSchema(type: type.rawValue, texts: imports.map(\.text) + [schema.canonicalText])
         for json in [try decode(record, reader), test["json"]?.string].compactMap(\.self) {
             let encoded = try schema.encode(json: ArraySlice(json.utf8))
-            if type == .avro, encoded != record {
-                // The value of a union may fit several branches.
-                try compare("record in another branch", Self.hash(decode(encoded, reader)), Self.hash(json), json)
-            } else {
-                compare("record", encoded, record, json)
-            }
+            compare("record", encoded, record, json)
         }
     }
 
@@ -91,8 +86,6 @@ private struct OracleComparison {
         }
         return found
     }
-
-    private static func hash(_ json: String) throws -> String { try JSONValue(parsing: ArraySlice(json.utf8)).contentHash }
 
     private static func described(_ base64: String) throws -> String {
         var file = try Google_Protobuf_FileDescriptorProto(serializedBytes: [UInt8](#require(Data(base64Encoded: base64))))

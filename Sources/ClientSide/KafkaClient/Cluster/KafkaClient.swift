@@ -35,7 +35,7 @@ public actor KafkaClient {
     /// Nodes whose last connection failed. They are tried last, because an unresponsive node costs a full timeout.
     private nonisolated let suspects = Mutex<Set<BrokerAddress>>([])
     /// Cached coordinators, discarded whenever an attempt fails.
-    var coordinators: [CoordinatorKind: [String: ClusterView.Broker]] = [:]
+    var coordinators: [CoordinatorKind: [Name: ClusterView.Broker]] = [:]
     /// The error that every request throws once the client is permanently closed.
     private var ending: KafkaClientError?
 

@@ -67,7 +67,7 @@ package struct MergedListing: Sendable {
         func isSame(_ one: Entry, _ other: Entry) -> Bool { name(one).utf8.elementsEqual(name(other).utf8) }
         let repeated = zip(sorted, sorted.dropFirst()).filter { isSame($0, $1) }.map { name($0.0) }
         guard !repeated.isEmpty else { return sorted }
-        var coordinators: [String: ClusterView.Broker] = [:]
+        var coordinators: [Name: ClusterView.Broker] = [:]
         do throws(KafkaClientError) {
             await client.doubtView()
             coordinators = try await client.findCoordinators(of: repeated, kind)
@@ -78,7 +78,7 @@ package struct MergedListing: Sendable {
         var merged: [Entry] = []
         for entry in sorted {
             if let last = merged.last, isSame(last, entry) {
-                if node(entry) == coordinators[name(entry)]?.id { merged[merged.count - 1] = entry }
+                if node(entry) == coordinators[Name(name(entry))]?.id { merged[merged.count - 1] = entry }
             } else {
                 merged.append(entry)
             }

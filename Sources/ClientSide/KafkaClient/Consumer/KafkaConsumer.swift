@@ -6,6 +6,7 @@ public struct ConsumedOffsets: Sendable {
     public var offsets: [TopicPartition: Int64]
     let member: Membership
     let epochs: [TopicPartition: ReadEpochs]
+    let consumer: KafkaConsumer
 
     /// The leader epoch to commit with a partition's offset, which lets the next consumer detect a truncation.
     func leaderEpoch(of partition: TopicPartition) -> Int32? { offsets[partition].flatMap { epochs[partition]?.epoch(at: $0) } }
@@ -41,6 +42,8 @@ public actor KafkaConsumer {
     private var membership: Membership?
     /// The start offsets of partitions without a committed offset. Looking up the latest offset a second time would skip records.
     var starts: [TopicPartition: Int64] = [:]
+    /// The partitions whose records were the input of a transaction that did not commit. The next poll rewinds them.
+    private var abandoned: Set<TopicPartition> = []
     private var isPolling = false
     /// When the lookup of a partition's start offset first and last failed. Used only with ``ConsumerOptions/toleratesOutages``.
     private var failedLookups: [TopicPartition: (first: ContinuousClock.Instant, last: ContinuousClock.Instant)] = [:]
@@ -74,6 +77,13 @@ public actor KafkaConsumer {
     /// For each partition, the offset after the last record that a poll returned.
     public var positions: [TopicPartition: Int64] { readers.mapValues(\.position) }
 
+    /// The positions as they would be if the last poll had not returned these records, which are its last ones in each partition.
+    package func positions(before records: ArraySlice<ConsumerRecord>) -> [TopicPartition: Int64] {
+        var offsets = positions
+        for record in records.reversed() { offsets[record.partition] = record.offset }
+        return offsets
+    }
+
     /// The partitions that have been failing for longer than ``ConsumerOptions/retryTimeout``. They are still retried.
     package var stalled: [TopicPartition] {
         let limit = ContinuousClock.now - options.retryTimeout
@@ -97,6 +107,7 @@ public actor KafkaConsumer {
             throw error
         }
         await member?.note(isPolling: false)
+        rewindAbandoned()
         var records: [ConsumerRecord] = []
         for partition in assignment { records += readers[partition]?.take(options.recordsMax - records.count) ?? [] }
         return records
@@ -130,7 +141,7 @@ public actor KafkaConsumer {
         guard let membership else {
             throw .refused(.rebalanceInProgress, about: "the consumer", detail: "it joins the group on its next poll")
         }
-        return ConsumedOffsets(offsets: positions, member: membership, epochs: readers.mapValues(\.epochs))
+        return ConsumedOffsets(offsets: positions, member: membership, epochs: readers.mapValues(\.epochs), consumer: self)
     }
 
     /// Sets the offset at which the next poll continues. In a group, the next rebalance discards this position unless it is committed.
@@ -138,14 +149,24 @@ public actor KafkaConsumer {
         try check(offset, in: partition)
         readers[partition] = PartitionReader(partition, at: offset)
         outOfRange.remove(partition)
+        abandoned.remove(partition)
         failure = nil
     }
 
-    /// Returns to the committed offsets, or to the start offsets where none is committed. Call it after aborting a transaction.
+    /// Returns to the committed offsets, or to the start offsets where none is committed.
     public func rewind() {
         readers = [:]
         outOfRange = []
+        abandoned = []
         failure = nil
+    }
+
+    /// The positions stay until the next poll, because the program may still commit them by repeating the transaction.
+    func rewindAtNextPoll() { abandoned.formUnion(readers.keys) }
+
+    private func rewindAbandoned() {
+        for partition in abandoned { readers[partition] = nil }
+        abandoned = []
     }
 
     /// Leaves the group, so that other members take over immediately, and closes the connections. It does not commit.
@@ -172,6 +193,7 @@ public actor KafkaConsumer {
             if isClosed { throw Self.closedError }
             if Task.isCancelled { throw .invalid("cancelled") }
             try await stayInGroup()
+            rewindAbandoned()
             try await findPositions()
             if let error = failure.take() { throw error }
             if hasRecords { return }

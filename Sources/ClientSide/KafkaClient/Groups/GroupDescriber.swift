@@ -13,36 +13,36 @@ struct GroupDescriber {
         guard let first = names.first else { return [] }
         var found = try await describeClassic(names)
         // When asked to explain, Martlet describes consumer groups and streams groups in the classic form too.
-        let undecided = names.filter { name in found[name].map { explaining && $0.protocolType == "consumer" } ?? true }
+        let undecided = names.filter { name in found[Name(name)].map { explaining && $0.protocolType == "consumer" } ?? true }
         if !undecided.isEmpty, try await client.version(of: ConsumerGroupDescribeRequest.self, at: .coordinator(first)) != nil {
             for var group in try await describeConsumer(undecided) {
-                group.rebalances = found[group.id]?.rebalances
-                found[group.id] = group
+                group.rebalances = found[Name(group.id)]?.rebalances
+                found[Name(group.id)] = group
             }
             // A group that became classic between the two requests is in neither response.
-            found.merge(try await describeClassic(undecided.filter { found[$0] == nil })) { earlier, _ in earlier }
+            found.merge(try await describeClassic(undecided.filter { found[Name($0)] == nil })) { earlier, _ in earlier }
         }
-        for group in try await describeShare(names.filter { found[$0] == nil }) { found[group.id] = group }
-        let remaining = names.filter { name in found[name].map { explaining && $0.protocolType == "streams" } ?? true }
+        for group in try await describeShare(names.filter { found[Name($0)] == nil }) { found[Name(group.id)] = group }
+        let remaining = names.filter { name in found[Name(name)].map { explaining && $0.protocolType == "streams" } ?? true }
         for var group in try await describeStreams(remaining) {
-            group.rebalances = found[group.id]?.rebalances
-            found[group.id] = group
+            group.rebalances = found[Name(group.id)]?.rebalances
+            found[Name(group.id)] = group
         }
-        return names.map { found[$0] ?? GroupDescription(missing: $0, coordinator: coordinator) }
+        return names.map { found[Name($0)] ?? GroupDescription(missing: $0, coordinator: coordinator) }
     }
 
-    private func describeClassic(_ names: [String]) async throws(KafkaClientError) -> [String: GroupDescription] {
+    private func describeClassic(_ names: [String]) async throws(KafkaClientError) -> [Name: GroupDescription] {
         guard let first = names.first else { return [:] }
         let request = DescribeGroupsRequest.with {
             $0.groups = names
             $0.explainRebalances = explaining
         }
-        var found: [String: GroupDescription] = [:]
+        var found: [Name: GroupDescription] = [:]
         for group in try await client.send(request, to: .coordinator(first)).groups {
             // v6 returns GROUP_ID_NOT_FOUND, and older versions the state Dead.
             if group.errorCode == .groupIdNotFound || (group.errorCode.isNone && group.groupState == "Dead") { continue }
             try KafkaClient.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
-            found[group.groupId] = GroupDescription(group, coordinator: coordinator)
+            found[Name(group.groupId)] = GroupDescription(group, coordinator: coordinator)
         }
         return found
     }

@@ -18,8 +18,8 @@ extension KafkaClient {
     }
 
     func coordinator(of name: String, _ kind: CoordinatorKind) async throws(KafkaClientError) -> ClusterView.Broker {
-        if let known = coordinators[kind]?[name] { return known }
-        guard let found = try await findCoordinators(of: [name], kind)[name] else {
+        if let known = coordinators[kind]?[Name(name)] { return known }
+        guard let found = try await findCoordinators(of: [name], kind)[Name(name)] else {
             throw .refused(.coordinatorNotAvailable, about: kind.about(name), detail: nil)
         }
         return found
@@ -27,7 +27,8 @@ extension KafkaClient {
 
     /// Finds the coordinators of many groups, retrying until all are known. Batches the lookups if the server supports KIP-699.
     public func coordinators(of groups: [String]) async throws(KafkaClientError) -> [String: ClusterView.Broker] {
-        try await retrying { () async throws(KafkaClientError) in try await self.findCoordinators(of: groups) }
+        let found = try await retrying { () async throws(KafkaClientError) in try await self.findCoordinators(of: groups) }
+        return Dictionary(groups.compactMap { group in found[Name(group)].map { (group, $0) } }) { first, _ in first }
     }
 
     /// The nodes to query for a full listing. A dead node stays listed for some seconds, and is skipped once it coordinates nothing.
@@ -57,7 +58,7 @@ extension KafkaClient {
             // Try one name first, so that an unauthorized user is not denied a thousand times.
             _ = try await coordinator(of: Self.namesOfAllShards[0], kind)
             let found = try await findCoordinators(of: Self.namesOfAllShards, kind)
-            return Self.namesOfAllShards.allSatisfy { (found[$0]?.id ?? node) != node }
+            return Self.namesOfAllShards.allSatisfy { (found[Name($0)]?.id ?? node) != node }
         } catch {
             return false
         }
@@ -65,10 +66,10 @@ extension KafkaClient {
 
     func findCoordinators(
         of names: [String], _ kind: CoordinatorKind = .group
-    ) async throws(KafkaClientError) -> [String: ClusterView.Broker] {
+    ) async throws(KafkaClientError) -> [Name: ClusterView.Broker] {
         // Before v4, a request carries only one key.
         let batch = (try await version(of: FindCoordinatorRequest.self, at: .any) ?? 0) >= 4 ? 1000 : 1
-        var missing = names.filter { coordinators[kind]?[$0] == nil }[...]
+        var missing = names.filter { coordinators[kind]?[Name($0)] == nil }[...]
         while let first = missing.first {
             let names = Array(missing.prefix(batch))
             missing = missing.dropFirst(batch)
@@ -81,13 +82,13 @@ extension KafkaClient {
             if batch == 1 {
                 try Self.check(response.errorCode, kind.about(first), response.errorMessage)
                 let address = BrokerAddress(host: response.host, port: Int(response.port))
-                coordinators[kind, default: [:]][first] = ClusterView.Broker(id: response.nodeId, address: address, rack: nil)
+                coordinators[kind, default: [:]][Name(first)] = ClusterView.Broker(id: response.nodeId, address: address, rack: nil)
                 continue
             }
             for found in response.coordinators {
                 try Self.check(found.errorCode, kind.about(found.key), found.errorMessage)
                 let address = BrokerAddress(host: found.host, port: Int(found.port))
-                coordinators[kind, default: [:]][found.key] = ClusterView.Broker(id: found.nodeId, address: address, rack: nil)
+                coordinators[kind, default: [:]][Name(found.key)] = ClusterView.Broker(id: found.nodeId, address: address, rack: nil)
             }
         }
         return coordinators[kind] ?? [:]

@@ -16,14 +16,14 @@ extension KafkaClient {
     /// - Parameter explaining: also request the causes of their rebalances, which only Martlet reports.
     public func describeGroups(_ names: [String], explaining: Bool = false) async throws(KafkaClientError) -> [GroupDescription] {
         try await retrying { () async throws(KafkaClientError) in
-            var found: [String: GroupDescription] = [:]
+            var found: [Name: GroupDescription] = [:]
             for (coordinator, names) in try await self.byCoordinator(names) {
                 let describer = GroupDescriber(client: self, coordinator: coordinator, explaining: explaining)
                 for chunk in names.chunks(of: 100) {
-                    for group in try await describer.describe(chunk) { found[group.id] = group }
+                    for group in try await describer.describe(chunk) { found[Name(group.id)] = group }
                 }
             }
-            return names.map { found[$0] ?? GroupDescription(missing: $0, coordinator: -1) }
+            return names.map { found[Name($0)] ?? GroupDescription(missing: $0, coordinator: -1) }
         }
     }
 
@@ -70,7 +70,7 @@ extension KafkaClient {
 
     private func byCoordinator(_ groups: [String]) async throws(KafkaClientError) -> [(Int32, [String])] {
         let coordinators = try await findCoordinators(of: groups)
-        return Dictionary(grouping: groups) { coordinators[$0]?.id ?? -1 }.sorted { $0.key < $1.key }
+        return Dictionary(grouping: groups) { coordinators[Name($0)]?.id ?? -1 }.sorted { $0.key < $1.key }
     }
 }
 

@@ -75,6 +75,26 @@ extension KafkaProducer {
         }
     }
 
+    /// Runs `body` in a transaction that also commits the positions of `consumer`. If the transaction does not commit, the consumer's next
+    /// poll returns to the committed offsets, so that it skips no record.
+    ///
+    /// - Throws: as ``transaction(isolation:_:)`` does.
+    @discardableResult
+    public func transaction<Value>(
+        consuming consumer: KafkaConsumer, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Value
+    ) async throws -> Value {
+        do {
+            return try await transaction(isolation: isolation) {
+                let value = try await body()
+                try await sendOffsets(consumer.consumedOffsets())
+                return value
+            }
+        } catch {
+            await consumer.rewindAtNextPoll()
+            throw error
+        }
+    }
+
     /// Fences the previous producer with this transactional id, and aborts its open transaction. The first transaction does this
     /// implicitly. Call it before a consumer polls, or the consumer may wait for offsets that are pending in that open transaction.
     public func initTransactions() async throws(KafkaClientError) {
@@ -88,14 +108,17 @@ extension KafkaProducer {
     /// Begins a transaction. It includes the records that any task sends from now on: read_committed consumers see all of them or none.
     public func beginTransaction() async throws(KafkaClientError) {
         try await initTransactions()
+        consumers = []
         transactionState = .open(.init())
     }
 
-    /// Commits a consumer's offsets if, and only if, the transaction is committed.
+    /// Commits a consumer's offsets if, and only if, the transaction is committed. Otherwise the consumer's next poll returns to the
+    /// committed offsets.
     ///
     /// - Throws: an error with ``KafkaClientError/isRebalance`` if the partitions may have been assigned to another member (KIP-447).
     public func sendOffsets(_ consumed: ConsumedOffsets) async throws(KafkaClientError) {
         let name = try transactionalID()
+        if !consumers.contains(where: { $0 === consumed.consumer }) { consumers.append(consumed.consumer) }
         var participants = try transactionState.participants()
         if consumed.offsets.isEmpty { return }
         participants.hasOffsets = true
@@ -121,10 +144,12 @@ extension KafkaProducer {
                 try await client.endTransaction(name, try await currentSession(), commits: true)
             } catch {
                 transactionState = error.code == nil || error.isRetriable ? .inDoubt : .failed(error)
+                await rewindConsumers()
                 throw error
             }
         case .none, .failed, .changing: throw transactionState.objection
         }
+        consumers = []
         transactionState = .none
     }
 
@@ -134,9 +159,12 @@ extension KafkaProducer {
     public func abortTransaction() async throws(KafkaClientError) {
         let name = try idOfIdleTransaction()
         switch transactionState {
-        case .open(let participants) where participants.isEmpty: break
+        case .open(let participants) where participants.isEmpty:
+            transactionState = .changing
+            await rewindConsumers()
         case .open, .failed:
             transactionState = .changing
+            await rewindConsumers()
             do throws(KafkaClientError) {
                 try await abort(name, try await currentSession())
             } catch {
@@ -145,7 +173,13 @@ extension KafkaProducer {
             }
         case .none, .inDoubt, .changing: throw transactionState.objection
         }
+        consumers = []
         transactionState = .none
+    }
+
+    /// This is right even if the transaction may have committed, because a consumer waits for pending offsets.
+    func rewindConsumers() async {
+        for consumer in consumers { await consumer.rewindAtNextPoll() }
     }
 
     private func abort(_ name: String, _ former: ProducerSession) async throws(KafkaClientError) {

@@ -38,6 +38,8 @@ public actor KafkaProducer {
     let options: ProducerOptions
     var session: ProducerSession?
     var transactionState = TransactionState.none
+    /// The consumers whose records are the input of the current transaction.
+    var consumers: [KafkaConsumer] = []
     /// Calls that add to the transaction and have not returned.
     var callsUnderWay = 0
     private(set) var isClosed = false
@@ -86,6 +88,8 @@ public actor KafkaProducer {
     /// with the same transactional id.
     public func close() async {
         isClosed = true
+        await rewindConsumers()
+        consumers = []
         await sender?.value
         await client.closeForGood(Self.closedError)
     }

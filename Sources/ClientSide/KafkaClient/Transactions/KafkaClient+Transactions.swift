@@ -43,18 +43,18 @@ extension KafkaClient {
     public func describeTransactions(_ ids: [String]) async throws(KafkaClientError) -> [TransactionDescription?] {
         try await retrying { () async throws(KafkaClientError) in
             let coordinators = try await self.findCoordinators(of: ids, .transaction)
-            var found: [String: TransactionDescription] = [:]
-            for (coordinator, ids) in Dictionary(grouping: ids, by: { coordinators[$0]?.id ?? -1 }).sorted(by: { $0.key < $1.key }) {
+            var found: [Name: TransactionDescription] = [:]
+            for (coordinator, ids) in Dictionary(grouping: ids, by: { coordinators[Name($0)]?.id ?? -1 }).sorted(by: { $0.key < $1.key }) {
                 for chunk in ids.chunks(of: 100) {
                     let request = DescribeTransactionsRequest.with { $0.transactionalIds = chunk }
                     for state in try await self.send(request, to: .transactionCoordinator(chunk[0])).transactionStates {
                         guard state.errorCode != .transactionalIdNotFound else { continue }
                         try Self.check(state.errorCode, CoordinatorKind.transaction.about(state.transactionalId), nil)
-                        found[state.transactionalId] = TransactionDescription(state, coordinator: coordinator)
+                        found[Name(state.transactionalId)] = TransactionDescription(state, coordinator: coordinator)
                     }
                 }
             }
-            return ids.map { found[$0] }
+            return ids.map { found[Name($0)] }
         }
     }
 

@@ -1,5 +1,6 @@
 import Authorization
 import ClusterMetadata
+import DisplayText
 import Environment
 import Gateway
 import Node
@@ -35,7 +36,8 @@ struct PublishingPermissions {
             let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),
             let missing = context.gateway.accessControl.missingPermission(of: owner, toPublish: topic, to: target)
         else { return nil }
-        let command = "martlet topics alter \(topic) --config seaweedmq.topic=\(target.namespace)/\(target.name)"
+        let command = ShownName(topic).command(
+            "martlet topics alter", options: "--config seaweedmq.topic=\(target.namespace)/\(target.name)")
         return NodeProblem(
             .publishingStalled, "topic \(topic) is not published to SeaweedMQ: \(owner), who configured that, lacks \(missing)",
             remedy: "grant that permission again, or run `\(command)` as a user who has it")

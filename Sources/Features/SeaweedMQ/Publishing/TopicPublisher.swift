@@ -1,3 +1,4 @@
+import DisplayText
 import Environment
 import KafkaProtocol
 import NIOCore
@@ -108,13 +109,13 @@ final class TopicPublisher: FeatureObserver {
     private func reportSkipped() {
         let affected = partitions.filter { $0.publishing.isActive && ($0.publishing.position?.skipped ?? 0) > 0 }
         let problem = affected.first.map { first in
-            let topic = first.settings.topicName
+            let command = ShownName(first.settings.topicName).command("martlet topics publishing", options: "--accept-loss --execute")
             let others = affected.count == 1 ? "" : ", as were records of \(affected.count - 1) more"
             return NodeProblem(
                 .publishingSkipped,
                 "up to \(first.publishing.position?.skipped ?? 0) records of \(first.name) were deleted before SeaweedMQ had stored them"
                     + others,
-                remedy: "raise the topic's retention, then run `martlet topics publishing \(topic) --accept-loss --execute`")
+                remedy: "raise the topic's retention, then run `\(command)`")
         }
         context.problems.set("skipped publishing on core \(context.index)", problem)
     }

@@ -83,16 +83,26 @@ export function download(file, content) {
   URL.revokeObjectURL(href);
 }
 
+/** Producing an exported line would commit it, so a record of a transaction counts only if that has committed.
+ * @param {Fields} query @param {FoundRecord} record */
+async function isCommitted(query, record) {
+  const { transaction } = record.transaction === "open" || record.transaction === "unknown" ? await reread(query, record) : record;
+  if (transaction !== "unknown") return !transaction || transaction === "committed";
+  throw new Problem(400, `offset ${record.offset} of partition ${record.partition} may be aborted: use martlet consume`);
+}
+
 /** @param {Fields} query @param {FoundRecord[]} records */
 export function exportDialog(query, records) {
   const aborted = records.filter((record) => record.transaction && record.transaction !== "committed").length;
   const fields = [
     select("Format", { name: "kind" }, { jsonl: "JSON lines: exact, and martlet produce reads them", csv: "CSV: keys and values as they are shown" }),
-    aborted > 0 && h("p", {}, `This includes ${counted(aborted, "record")} of aborted or open transactions.`),
+    aborted > 0 && h("p", {}, `${counted(aborted, "record")} may belong to aborted or open transactions. JSON lines leave those out, and CSV marks them.`),
   ];
   ask(`Export ${counted(records.length, "record")}`, fields, "Export", async ({ kind }) => {
     const whole = [];
-    for (const record of records) whole.push(await complete(query, record));
+    for (const record of records) {
+      if (kind === "csv" || await isCommitted(query, record)) whole.push(await complete(query, record));
+    }
     // Oldest first, so that producing the file keeps each partition's order.
     if (!["oldest", "offset", "time"].includes(query.from)) whole.reverse();
     download(`${query.name}.${kind}`, kind === "csv" ? csv(query.name, whole) : whole.map((record) => `${jsonLine(query.name, record)}\n`).join(""));

@@ -128,7 +128,7 @@ package struct Diagnosis: Encodable, Equatable {
                 .longTransaction,
                 "transaction \(id) of producer \(transaction.summary.producerID) has been open for \(RebalanceSummary.span(facts.now.milliseconds - began)): "
                     + "consumers with isolation.level=read_committed wait for it in \(Self.named(transaction.partitions))",
-                "find out why its producer does not commit or abort it; martlet transactions abort \(id.shellWord) aborts it")
+                "find out why its producer does not commit or abort it; \(ShownName(id).command("martlet transactions abort")) aborts it")
         }
     }
 

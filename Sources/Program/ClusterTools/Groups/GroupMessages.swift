@@ -1,3 +1,4 @@
+import DisplayText
 package import KafkaClient
 import KafkaProtocol
 import NodeConfig
@@ -59,9 +60,9 @@ package enum GroupMessages {
     /// Lists at most five members, for an error message.
     package static func names(of members: [GroupDescription.Member]) -> String {
         let names = members.prefix(5).map { member in
-            let instance = member.instanceID.map { ", instance \($0)" } ?? ""
+            let instance = member.instanceID.map { ", instance \(ShownName($0))" } ?? ""
             let away = member.isAway ? ", which has left but keeps its place until its session ends" : ""
-            return "\(member.id) (client \(member.clientID), host \(member.host)\(instance)\(away))"
+            return "\(ShownName(member.id)) (client \(ShownName(member.clientID)), host \(member.host)\(instance)\(away))"
         }
         return names.joined(separator: "; ") + (members.count > 5 ? "; and \(members.count - 5) more" : "")
     }

@@ -91,8 +91,10 @@ struct LostOffsets {
             guard error.code == .unknownMemberId else { throw error }
             // Only its members can commit for a group. Those that commit leader epochs notice the loss by themselves.
             for (place, new) in lowered where committed[place]?.leaderEpoch == nil {
-                let remedy = "martlet groups reset-offsets \(group.shellWord) --topic \(place.topic):\(place.partition)"
-                let text = "group \(group) would skip new records: stop it, and run `\(remedy) --to-offset \(new.offset) --execute`"
+                let topic = "--topic\(place.topic.hasPrefix("-") ? "=" : " ")\(place.topic):\(place.partition)"
+                let remedy = ShownName(group).command(
+                    "martlet groups reset-offsets", options: "\(topic) --to-offset \(new.offset) --execute")
+                let text = "group \(ShownName(group)) would skip new records: stop it, and run `\(remedy)`"
                 report(text, for: place)
             }
         }

@@ -1,4 +1,6 @@
+import DisplayText
 package import KafkaClient
+import KafkaProtocol
 import NodeConfig
 
 /// A committed offset in a file: as a line of JSON, or of the CSV that Kafka's own tool (`kafka-consumer-groups --export`) writes:
@@ -44,9 +46,12 @@ package struct OffsetLine: Codable, Equatable {
 
     package var place: TopicPartition { TopicPartition(topic, partition) }
 
-    /// As Kafka's tool writes it: no header, quotes only where needed.
+    /// Whether the line names this group, or none.
+    package func belongs(to name: String) -> Bool { group?.hasSameBytes(as: name) ?? true }
+
+    /// As Kafka's tool writes it: no header, quotes only where needed. A topic's name needs none.
     package var csv: String {
-        ([group, topic].compactMap { $0 }.map(Self.quoted) + ["\(partition)", "\(offset)"]).joined(separator: ",")
+        ([group.map { ShownName($0).csvCell }, topic].compactMap { $0 } + ["\(partition)", "\(offset)"]).joined(separator: ",")
     }
 
     /// About a million offsets. A larger file is rejected, and the user can split it.
@@ -74,19 +79,14 @@ package struct OffsetLine: Codable, Equatable {
         } else {
             lines = isJSON ? try OffsetObjects.read(text) : try OffsetsCSV.read(text)
         }
-        var offsets: [String?: [TopicPartition: Int64]] = [:]
+        var offsets: [Name?: [TopicPartition: Int64]] = [:]
         for line in lines {
-            let other = offsets[line.group, default: [:]].updateValue(line.offset, forKey: line.place)
+            let other = offsets[line.group.map(Name.init), default: [:]].updateValue(line.offset, forKey: line.place)
             guard other == nil || other == line.offset else {
                 throw Malformed(
                     "partition \(line.place) is listed twice, with offsets \(other ?? 0) and \(line.offset): remove one of them")
             }
         }
         return lines
-    }
-
-    private static func quoted(_ cell: String) -> String {
-        guard cell.contains(where: { $0 == "," || $0 == "\"" || $0 == " " }) else { return cell }
-        return "\"" + cell.replacing("\"", with: "\"\"") + "\""
     }
 }

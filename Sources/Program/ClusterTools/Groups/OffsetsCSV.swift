@@ -1,3 +1,4 @@
+import DisplayText
 import Environment
 import Foundation
 import TextCoding
@@ -21,11 +22,11 @@ struct OffsetsCSV {
 
     private typealias Malformed = OffsetLine.Malformed
 
-    private static let separators: [Character] = [",", ";", "\t"]
+    private static let separators: [Unicode.Scalar] = [",", ";", "\t"]
     /// How many lines, without empty ones, are searched for the heading: there may be a title and notes above it.
     private static let titleLinesMax = 20
 
-    private var separator: Character = ","
+    private var separator: Unicode.Scalar = ","
     private var places: [Column: Int] = [:]
     private var width = 0
     /// The heading line as it is in the file; nil if there is none.
@@ -33,7 +34,9 @@ struct OffsetsCSV {
 
     static func read(_ text: String) throws(OffsetLine.Malformed) -> [OffsetLine] {
         let all = text.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
-        let filled = all.filter { !$0.element.allSatisfy { $0.isWhitespace || $0 == "\"" || separators.contains($0) } }
+        let filled = all.filter {
+            !$0.element.unicodeScalars.allSatisfy { $0.properties.isWhitespace || $0 == "\"" || separators.contains($0) }
+        }
         // Skip Excel's `sep=;` line. The separator is detected from the rows.
         let rows = Array(filled.drop { $0.element.hasPrefix("sep=") })
         guard let first = rows.first else { return [] }
@@ -85,8 +88,9 @@ struct OffsetsCSV {
                 line: number,
                 "it has \(cells.count) columns, but \(heading == nil ? "the first row" : "the header row") has \(width): \(line)")
         }
-        func cell(_ column: Column) -> String { places[column].flatMap { $0 < cells.count ? cells[$0] : nil } ?? "" }
-        let group = places[.group].map { _ in cell(.group) }
+        func content(_ place: Int) -> String { place < cells.count ? cells[place] : "" }
+        func cell(_ column: Column) -> String { places[column].map(content)?.trimmingCharacters(in: .whitespaces) ?? "" }
+        let group = places[.group].map(content)
         let topic = cell(.topic)
         guard !topic.isEmpty, group?.isEmpty != true else { throw Malformed(line: number, "a name is missing: \(line)") }
         guard WrittenText.isReadable(topic + (group ?? "")) else {
@@ -95,7 +99,7 @@ struct OffsetsCSV {
         }
         let partition = try Self.number(cell(.partition), Int32.self, "partition", number)
         let offset = try Self.number(cell(.offset), Int64.self, "offset", number)
-        return OffsetLine(group: group, topic: topic, partition: partition, offset: offset)
+        return OffsetLine(group: group.map(ShownName.text(inCSV:)), topic: topic, partition: partition, offset: offset)
     }
 
     private static func number<Number: FixedWidthInteger & SignedInteger & Sendable>(
@@ -110,24 +114,29 @@ struct OffsetsCSV {
         }
     }
 
-    /// Splits a line of CSV (RFC 4180) into cells, and drops trailing empty ones. Quoted line breaks are not supported, because no name
-    /// here can contain one.
-    private static func cells(_ line: Substring, _ separator: Character) -> [String] {
-        var cells = [""]
+    /// Splits a line of CSV (RFC 4180) into cells, and drops trailing empty ones. Spaces around a cell are dropped, unless they are within
+    /// its quotes. A quoted line break is not supported, because ``ShownName`` escapes it.
+    private static func cells(_ line: Substring, _ separator: Unicode.Scalar) -> [String] {
+        // Scalars, because a comma or a quote and a combining accent after it are one `Character`.
+        var cells: [[(scalar: Unicode.Scalar, isPadding: Bool)]] = [[]]
         var isQuoted = false
-        var rest = line
-        while let character = rest.popFirst() {
-            switch character {
+        var rest = line.unicodeScalars
+        while let scalar = rest.popFirst() {
+            switch scalar {
             case "\"" where isQuoted && rest.first == "\"":
                 rest.removeFirst()
-                cells[cells.count - 1].append("\"")
+                cells[cells.count - 1].append((scalar, false))
             case "\"": isQuoted.toggle()
-            case separator where !isQuoted: cells.append("")
-            default: cells[cells.count - 1].append(character)
+            case separator where !isQuoted: cells.append([])
+            default: cells[cells.count - 1].append((scalar, !isQuoted && scalar.properties.isWhitespace))
             }
         }
-        cells = cells.map { $0.trimmingCharacters(in: .whitespaces) }
-        while cells.count > 1, cells.last == "" { cells.removeLast() }
-        return cells
+        var texts: [String] = cells.map { cell in
+            var kept = cell.drop { $0.isPadding }
+            while kept.last?.isPadding == true { kept.removeLast() }
+            return String(String.UnicodeScalarView(kept.map { $0.scalar }))
+        }
+        while texts.count > 1, texts.last == "" { texts.removeLast() }
+        return texts
     }
 }

@@ -84,7 +84,7 @@ package struct RebalanceSummary: Encodable, Equatable {
         for cause in causes.dropFirst() { lines.append("  then \(cause.words)") }
         if type != "classic" { return lines + ["  \(reconciliation)"] }
         if let waitsFor {
-            let awaited = waitsFor.isEmpty ? "for more members to join" : "for \(waitsFor.joined(separator: ", "))"
+            let awaited = waitsFor.isEmpty ? "for more members to join" : "for \(awaitedNames)"
             lines.append("  in progress for \(Self.span(joinMilliseconds)), waiting \(awaited)")
             return lines
         }
@@ -93,11 +93,13 @@ package struct RebalanceSummary: Encodable, Equatable {
             return lines
         }
         let count = members == 1 ? "1 member" : "\(members) members"
-        let last = members > 1 ? lastToJoin.map { ", last to join was \($0)" } ?? "" : ""
+        let last = members > 1 ? lastToJoin.map { ", last to join was \(ShownName($0))" } ?? "" : ""
         let synced = syncMilliseconds.map { "assigned after another \(Self.span($0))" } ?? "not assigned: its leader has not synced"
         lines.append("  formed after \(Self.span(joinMilliseconds)) with \(count)\(last); \(synced)")
         return lines
     }
+
+    private var awaitedNames: String { (waitsFor ?? []).map { ShownName($0).description }.joined(separator: ", ") }
 
     /// How far the members of a consumer group or a streams group have followed the new target assignment.
     private var reconciliation: String {
@@ -106,11 +108,11 @@ package struct RebalanceSummary: Encodable, Equatable {
         let assigned = "assigned after \(Self.span(joinMilliseconds)) to \(members == 1 ? "1 member" : "\(members) members")"
         if let waitsFor {
             let items = type == "streams" ? "tasks" : "partitions"
-            let awaited = waitsFor.isEmpty ? "members to take their \(items)" : "\(waitsFor.joined(separator: ", ")) to revoke \(items)"
+            let awaited = waitsFor.isEmpty ? "members to take their \(items)" : "\(awaitedNames) to revoke \(items)"
             return "\(assigned); waiting for \(awaited)"
         }
         guard let syncMilliseconds else { return "\(assigned); replaced before all members had reconciled" }
-        let last = members > 1 ? lastToJoin.map { ", last was \($0)" } ?? "" : ""
+        let last = members > 1 ? lastToJoin.map { ", last was \(ShownName($0))" } ?? "" : ""
         return "\(assigned); reconciled after another \(Self.span(syncMilliseconds))\(last)"
     }
 
@@ -187,9 +189,9 @@ extension RebalanceSummary.Cause {
     }
 
     private static func who(_ cause: DescribeGroupsResponse.Cause) -> String {
-        let member = cause.memberId.isEmpty ? "a member" : "member \(cause.memberId)"
-        let client = cause.clientId.isEmpty ? nil : "client \(cause.clientId)"
-        let instance = cause.instanceId.map { "instance \($0)" }
+        let member = cause.memberId.isEmpty ? "a member" : "member \(ShownName(cause.memberId))"
+        let client = cause.clientId.isEmpty ? nil : "client \(ShownName(cause.clientId))"
+        let instance = cause.instanceId.map { "instance \(ShownName($0))" }
         let more = [client, instance].compactMap { $0 }.joined(separator: ", ")
         return more.isEmpty ? member : "\(member) (\(more))"
     }

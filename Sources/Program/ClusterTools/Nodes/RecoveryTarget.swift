@@ -32,7 +32,7 @@ package struct RecoveryTarget {
             guard ContinuousClock.now < deadline, !found.isEmpty || failure.isRetriable else {
                 guard case .cannotConnect(_, .refused) = failure else { throw failure }
                 throw KafkaClientError.invalid(
-                    "\(failure)\nStart all nodes, with empty data directories where the disks are lost: a node that has lost data accepts "
+                    "\(failure). Start all nodes, with empty data directories where the disks are lost: a node that has lost data accepts "
                         + "no connections while another may still have that data. It never opens a listener that needs authentication, "
                         + "so give --bootstrap the addresses of all nodes, or that of the node which its log names")
             }

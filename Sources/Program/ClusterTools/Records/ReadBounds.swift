@@ -27,6 +27,9 @@ package struct ReadBounds: Equatable {
 }
 
 extension ReadBounds {
+    /// From the start of each partition.
+    package init(until: Position?) { self.init(from: nil, until: until) }
+
     /// - Parameters:
     ///   - offsets: the values of `--offset`, in the syntax of kcat or rpk.
     ///   - outputs: the values that `--output` accepts, because users confuse the two options.

@@ -49,13 +49,14 @@ struct RegistryComparison {
         var found: [String] = []
         for number in Set(wanted).union(live).sorted() {
             let label = "\(name), version \(number)"
-            let deletion = "martlet schemas delete \(name.shellWord) \(number)"
+            let deletion = ShownName(name).command("martlet schemas delete", arguments: "\(number)")
+            let erasure = ShownName(name).command("martlet schemas delete", arguments: "\(number)", options: "--permanent")
             if live.contains(number), !wantedLive.contains(number) {
                 found.append("\(label): it is live here, but not in the source. If it was withdrawn, run `\(deletion)`")
             } else if !present.contains(number) {
                 found.append("\(label): it is missing here. \(Self.again)")
             } else if wantedLive.contains(number), !live.contains(number) {
-                found.append("\(label): it is live in the source, but soft-deleted here. Run `\(deletion) --permanent`, and import again")
+                found.append("\(label): it is live in the source, but soft-deleted here. Run `\(erasure)`, and import again")
             } else if let problem = try await compareIdentity(of: number, in: subject) {
                 found.append("\(label): \(problem). Run `\(deletion)`, then the same with --permanent, and import again")
             }

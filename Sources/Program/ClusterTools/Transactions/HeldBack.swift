@@ -15,12 +15,12 @@ package struct HeldBack: Encodable, Equatable {
     package var text: String {
         let place = "\(topic)-\(partition)"
         let name =
-            transaction.map { "transaction \($0) (producer \(producer))" }
+            transaction.map { "transaction \(ShownName($0)) (producer \(producer))" }
             ?? "a transaction of producer \(producer) that no coordinator knows"
         let age = openForMs.map { ", open for \(RebalanceSummary.span($0))" } ?? ""
         let command =
-            transaction.map { "martlet transactions abort \($0.shellWord)" }
-            ?? "martlet transactions abort --topic \(topic) --partition \(partition)"
+            transaction.map { ShownName($0).command("martlet transactions abort") }
+            ?? "martlet transactions abort --topic\(topic.hasPrefix("-") ? "=" : " ")\(topic) --partition \(partition)"
         return "\(place): read_committed consumers wait at offset \(offset) for \(name)\(age); to abort it: \(command)"
     }
 }

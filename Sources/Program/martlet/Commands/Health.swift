@@ -49,7 +49,7 @@ struct Health: AsyncParsableCommand {
         } catch {
             throw HTTPCall.Failure.other("the request to the admin port at \(address) failed: \(error)")
         }
-        Console.line(response.text)
+        Console.document(response.text)
         if response.status != 200 { throw ExitCode.failure }
     }
 }

@@ -53,7 +53,7 @@ struct Settings: ParsableCommand {
     }
 
     private func show(_ section: SettingTable.Section) {
-        Console.line("\(section.title.uppercased())\n")
+        Console.lines([section.title.uppercased(), ""])
         for setting in section.settings {
             Console.line(setting.name + (setting.alsoCalled.isEmpty ? "" : " (Kafka: \(setting.alsoCalled.joined(separator: ", ")))"))
             Console.line("    \(setting.meaning)")

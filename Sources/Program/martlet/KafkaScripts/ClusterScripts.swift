@@ -1,3 +1,4 @@
+import DisplayText
 import KafkaClient
 import KafkaProtocol
 
@@ -17,7 +18,7 @@ enum APIVersionsScript: KafkaScript {
             do {
                 let versions = try await client.connection(to: .node(broker.id)).versions
                 let lines = ApiKey.allCases.sorted().map { "\t\($0)(\($0.rawValue)): \(text(of: versions[$0]))" }
-                Console.line("\(head) (\n\(lines.joined(separator: ",\n"))\n)")
+                Console.document("\(head.plain()) (\n\(lines.joined(separator: ",\n"))\n)")
             } catch {
                 Console.line("\(head) ERROR: \(error)")
             }
@@ -58,7 +59,7 @@ enum ClusterScript: KafkaScript {
                         "\(broker.id)", broker.address.host, "\(broker.address.port)", broker.rack ?? "null", state, "broker",
                     ])
                 }
-                Console.line(table.text())
+                Console.lines(table.lines())
             }
         }
     }

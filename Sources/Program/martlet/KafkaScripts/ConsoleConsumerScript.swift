@@ -2,6 +2,7 @@ import ClusterTools
 import Foundation
 import KafkaClient
 import KafkaProtocol
+import NIOCore
 import NodeServer
 import Synchronization
 
@@ -26,6 +27,8 @@ struct ConsoleConsumerScript: KafkaScript {
     private let idleMax: Duration?
     private var settings = ConsumerOptions()
     private var printed = 0
+    /// Nil unless the script commits what it prints to a pipe.
+    private var pipe: OutputPipe?
 
     static func run(_ arguments: ScriptArguments) async throws {
         let connection = try ScriptConnection(arguments)
@@ -103,6 +106,8 @@ struct ConsoleConsumerScript: KafkaScript {
     }
 
     private mutating func consume(_ client: KafkaClient) async throws {
+        pipe = commits ? OutputPipe() : nil
+        defer { pipe = nil }
         var topics = try await topics(client)
         var consumer = try await open(topics, client)
         var lastRecord = ContinuousClock.now
@@ -142,7 +147,7 @@ struct ConsoleConsumerScript: KafkaScript {
     }
 
     /// - Parameter earlier: where the last calls ended. A rebalance discards the positions of a consumer that does not commit.
-    /// - Returns: the offsets after the printed records; nil if the reader has closed standard output.
+    /// - Returns: the offsets after the printed records; nil if standard output is closed, or a signal has ended the wait for it.
     private mutating func printNext(
         _ consumer: KafkaConsumer, resumingAt earlier: [TopicPartition: Int64]
     ) async throws -> [TopicPartition: Int64]? {
@@ -153,17 +158,35 @@ struct ConsoleConsumerScript: KafkaScript {
             try await consumer.seek(place, to: offset)
             records.removeAll { $0.partition == place }
         }
-        let count = min(records.count, limit - printed)
-        var output: [UInt8] = []
-        for record in records.prefix(count) { formatter.append(record, to: &output) }
-        if let failure = Console.failure(writing: Data(output)) {
-            guard ErrorText.systemCode(of: failure.cause) == EPIPE else { throw failure.cause }
+        let wanted = records.prefix(limit - printed)
+        var rest = records[...]
+        do {
+            if let pipe {
+                var isMember = true
+                for record in wanted where isMember {
+                    var output: [UInt8] = []
+                    formatter.append(record, to: &output)
+                    try await pipe.handOver(ByteBuffer(bytes: output)) { [self] in
+                        if Self.isInterrupted.load(ordering: .relaxed) { throw CancellationError() }
+                        if isMember { isMember = try await commit(consumer.positions(before: rest), consumer) }
+                    }
+                    rest.removeFirst()
+                    printed += 1
+                }
+            } else {
+                var output: [UInt8] = []
+                for record in wanted { formatter.append(record, to: &output) }
+                if let failure = Console.failure(writing: Data(output)) { throw failure }
+                rest.removeFirst(wanted.count)
+                printed += wanted.count
+            }
+        } catch {
+            let cause = (error as? Console.Failure)?.cause ?? error
+            if pipe != nil { _ = try await commit(consumer.positions(before: rest), consumer) }
+            guard error is CancellationError || ErrorText.systemCode(of: cause) == EPIPE else { throw cause }
             return nil
         }
-        printed += count
-        var offsets = await consumer.positions
-        for record in records.dropFirst(count).reversed() { offsets[record.partition] = record.offset }
-        return offsets
+        return await consumer.positions(before: rest)
     }
 
     /// - Returns: false if the group has rebalanced. The member rejoins on its next poll.

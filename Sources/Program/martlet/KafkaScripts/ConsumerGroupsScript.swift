@@ -1,4 +1,5 @@
 import ClusterTools
+import DisplayText
 import KafkaClient
 import KafkaProtocol
 
@@ -11,7 +12,7 @@ enum ConsumerGroupsScript: KafkaScript {
         by-duration= from-file=
         """
 
-    static func report(_ failure: String) { Console.line("\nError: \(failure)") }
+    static func report(_ failure: String) { Console.document("\nError: \(failure)") }
 
     static func run(_ arguments: ScriptArguments) async throws {
         let action = try arguments.choice(["list", "describe", "delete", "reset-offsets", "delete-offsets"])
@@ -66,7 +67,7 @@ enum ConsumerGroupsScript: KafkaScript {
         }
         var table = ScriptTable(["GROUP": groups.reduce(15) { max($0, $1.id.count) } + 10, "TYPE": 20, "STATE": 20])
         table.rows = groups.map { [$0.id, $0.type?.lowercased() == "consumer" ? "Consumer" : "Classic", $0.state ?? "Unknown"] }
-        Console.line(table.text(without: hidden))
+        Console.lines(table.lines(without: hidden))
     }
 
     private static func delete(_ groups: [String], _ client: KafkaClient) async throws {
@@ -75,7 +76,7 @@ enum ConsumerGroupsScript: KafkaScript {
         for group in groups {
             do {
                 try await client.deleteGroup(group)
-                deleted.append("'\(group)'")
+                deleted.append("'\(group.plain())'")
             } catch {
                 failures.append((group, error))
             }
@@ -83,7 +84,7 @@ enum ConsumerGroupsScript: KafkaScript {
         let names = deleted.joined(separator: ", ")
         if failures.isEmpty { return Console.line("Deletion of requested consumer groups (\(names)) was successful.") }
         var text = "Deletion of some consumer groups failed:"
-        for (group, error) in failures { text += "\n* Group '\(group)' could not be deleted due to: \(error)" }
+        for (group, error) in failures { text += "\n" + "* Group '\(group)' could not be deleted due to: \(error)".plain() }
         if !deleted.isEmpty { text += "\n\nThese consumer groups were deleted successfully: \(names)" }
         guard failures.allSatisfy({ $0.error.code == .groupIdNotFound }) else { throw ScriptError.failed(text) }
         report(text)
@@ -95,6 +96,6 @@ enum ConsumerGroupsScript: KafkaScript {
         try await deletion.apply(client)
         var table = ScriptTable(["TOPIC": 15, "PARTITION": 10, "STATUS": 0])
         table.rows = deletion.plan.map { [$0.topic, "\($0.partition)", "Successful"] }
-        Console.line("Request succeeded for deleting offsets from group \(group).\n\n\(table.text())")
+        Console.lines(["Request succeeded for deleting offsets from group \(group).", ""] + table.lines())
     }
 }

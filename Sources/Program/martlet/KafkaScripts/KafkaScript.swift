@@ -1,4 +1,5 @@
 import ClusterTools
+import DisplayText
 import Glibc
 import KafkaClient
 import NodeConfig
@@ -12,12 +13,12 @@ protocol KafkaScript {
 
     static func run(_ arguments: ScriptArguments) async throws
 
-    /// Prints a failure where Kafka's script prints it, because other scripts search the output.
+    /// Prints a failure where Kafka's script prints it, because other scripts search the output. It may have several lines.
     static func report(_ failure: String)
 }
 
 extension KafkaScript {
-    static func report(_ failure: String) { Console.note(failure) }
+    static func report(_ failure: String) { Console.noteDocument(failure) }
 
     /// Returns the exit status.
     static func main(_ words: [String]) async -> Int32 {
@@ -27,18 +28,18 @@ extension KafkaScript {
             if arguments.has("version") {
                 Console.line("\(Release.version) (Martlet)")
             } else if words.isEmpty || arguments.has("help") {
-                Console.note(usage)
+                Console.noteDocument(usage)
                 return EXIT_FAILURE
             } else {
                 try await run(arguments)
             }
             return EXIT_SUCCESS
         } catch ScriptError.usage(let problem) {
-            Console.note("\(problem)\n\(usage)")
+            Console.noteDocument("\(problem.plain())\n\(usage)")
         } catch ScriptError.failed(let problem) {
             report(problem)
         } catch {
-            report(ErrorText.message(for: error))
+            report(ErrorText.message(for: error).plain())
         }
         return EXIT_FAILURE
     }
@@ -69,14 +70,14 @@ struct ScriptTable {
 
     init(_ columns: KeyValuePairs<String, Int>) { self.columns = columns.map { ($0.key, $0.value) } }
 
-    func text(without hidden: [String] = []) -> String {
+    func lines(without hidden: [String] = []) -> [String] {
         let shown = columns.indices.filter { !hidden.contains(columns[$0].head) }
-        let lines = [columns.map(\.head)] + rows
+        let lines = [columns.map(\.head)] + rows.map { $0.map { $0.plain() } }
         let widths = columns.indices.map { index in lines.reduce(columns[index].width) { max($0, $1[index].count) } }
         func cell(_ line: [String], _ index: Int) -> String {
             line[index] + String(repeating: " ", count: index == shown.last ? 0 : widths[index] - line[index].count)
         }
-        return lines.map { line in shown.map { cell(line, $0) }.joined(separator: " ") }.joined(separator: "\n")
+        return lines.map { line in shown.map { cell(line, $0) }.joined(separator: " ") }
     }
 }
 

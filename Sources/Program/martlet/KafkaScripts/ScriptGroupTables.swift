@@ -1,3 +1,4 @@
+import DisplayText
 import KafkaClient
 
 /// The output of `kafka-consumer-groups --describe` for one group.
@@ -8,11 +9,11 @@ struct ScriptGroupTables {
 
     /// - Parameter view: `offsets`, `members` or `state`.
     func print(_ view: String) async throws {
-        guard group.exists else { return ConsumerGroupsScript.report("Consumer group '\(group.id)' does not exist.") }
+        guard group.exists else { return ConsumerGroupsScript.report("Consumer group '\(group.id.plain())' does not exist.") }
         if group.state == "Empty" {
-            Console.note("\nConsumer group '\(group.id)' has no active members.")
+            Console.noteDocument("\nConsumer group '\(group.id.plain())' has no active members.")
         } else if group.state != "Stable" {
-            Console.note("\nWarning: Consumer group '\(group.id)' is rebalancing.")
+            Console.noteDocument("\nWarning: Consumer group '\(group.id.plain())' is rebalancing.")
         }
         switch view {
         case "members": printMembers()
@@ -22,7 +23,7 @@ struct ScriptGroupTables {
     }
 
     private func print(_ table: ScriptTable, verboseColumns: [String], hidden: [String] = []) {
-        if !table.rows.isEmpty { Console.line("\n" + table.text(without: hidden + (isVerbose ? [] : verboseColumns))) }
+        if !table.rows.isEmpty { Console.lines([""] + table.lines(without: hidden + (isVerbose ? [] : verboseColumns))) }
     }
 
     private func cell(_ value: (some CustomStringConvertible)?) -> String { value.flatMap { "\($0)".isEmpty ? nil : "\($0)" } ?? "-" }

@@ -1,4 +1,5 @@
 import ClusterTools
+import DisplayText
 import KafkaClient
 
 /// `kafka-consumer-groups --reset-offsets`. It changes no group until it has a plan for all of them.
@@ -18,9 +19,10 @@ struct ScriptOffsetReset {
             try GroupMessages.requireNoShare(group, for: ConsumerGroupsScript.name)
             guard group.members.isEmpty else {
                 throw ScriptError.failed(
-                    "Assignments can only be reset if the group '\(group.id)' is inactive, but the current state is \(group.state).")
+                    "Assignments can only be reset if the group '\(group.id.plain())' is inactive, but the current state is \(group.state)."
+                )
             }
-            plans.append((group.id, try await plan(group.id, lines: lines?.filter { $0.group ?? group.id == group.id })))
+            plans.append((group.id, try await plan(group.id, lines: lines?.filter { $0.belongs(to: group.id) })))
         }
         var table = ScriptTable(["GROUP": 15, "TOPIC": 15, "PARTITION": 10, "NEW-OFFSET": 0])
         for (group, plan) in plans where !plan.isEmpty {
@@ -29,10 +31,10 @@ struct ScriptOffsetReset {
             if mode == "execute" { try await client.commitOffsets(Dictionary(offsets) { first, _ in first }, of: group) }
             table.rows += plan.map { [group, $0.topic, "\($0.partition)", "\($0.new)"] }
         }
-        guard arguments.has("export") else { return Console.line("\n" + table.text()) }
-        for row in table.rows {
-            let group = row[0].contains(#/[,"\s]/#) ? "\"\(row[0].replacing("\"", with: "\"\""))\"" : row[0]
-            Console.line(((arguments.values("group").count == 1 ? [] : [group]) + row.dropFirst()).joined(separator: ","))
+        guard arguments.has("export") else { return Console.lines([""] + table.lines()) }
+        for (group, plan) in plans {
+            let name = arguments.values("group").count == 1 ? nil : group
+            Console.lines(plan.map { OffsetLine(group: name, topic: $0.topic, partition: $0.partition, offset: $0.new).csv })
         }
     }
 

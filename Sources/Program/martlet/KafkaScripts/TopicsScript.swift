@@ -13,7 +13,7 @@ enum TopicsScript: KafkaScript {
         "under-replicated-partitions", "unavailable-partitions", "under-min-isr-partitions", "at-min-isr-partitions",
     ]
 
-    static func report(_ failure: String) { Console.line("Error while executing topic command : \(failure)") }
+    static func report(_ failure: String) { Console.document("Error while executing topic command : \(failure)") }
 
     static func run(_ arguments: ScriptArguments) async throws {
         let action = try arguments.choice(["list", "describe", "create", "alter", "delete"])
@@ -28,7 +28,7 @@ enum TopicsScript: KafkaScript {
             if action == "create" { return try await create(arguments, partitions: partitions, client) }
             let topics = try await select(arguments, mustExist: action != "list" && !arguments.has("if-exists"), client)
             switch (action, partitions) {
-            case ("list", _): Console.line(topics.map(\.name).joined(separator: "\n"))
+            case ("list", _): Console.document(topics.map(\.name).joined(separator: "\n"))
             case ("delete", _): if !topics.isEmpty { try await client.deleteTopics(topics.map(\.name)) }
             case ("alter", let count?): for topic in topics { try await client.createPartitions(topic.name, count: count) }
             default:
@@ -74,9 +74,10 @@ enum TopicsScript: KafkaScript {
         let isFiltered = filters.contains(where: arguments.has)
         let showsOnlyOverrides = arguments.has("topics-with-overrides")
         if !isFiltered, !showsOnlyOverrides || !overrides.isEmpty {
-            Console.line(
-                "Topic: \(topic.name)\tTopicId: \(topic.id)\tPartitionCount: \(topic.partitions.count)\t"
-                    + "ReplicationFactor: \(factors[topic])\tConfigs: \(overrides.joined(separator: ","))")
+            Console.fields([
+                "Topic: \(topic.name)", "TopicId: \(topic.id)", "PartitionCount: \(topic.partitions.count)",
+                "ReplicationFactor: \(factors[topic])", "Configs: \(overrides.joined(separator: ","))",
+            ])
         }
         let least = configs.first { $0.name == "min.insync.replicas" }?.value.flatMap { Int($0) } ?? 1
         func list(_ nodes: [Int32]) -> String { nodes.map(String.init).joined(separator: ",") }
@@ -86,9 +87,10 @@ enum TopicsScript: KafkaScript {
             // In the order of `filters`.
             let matches = [inSync < factors[topic.name, partition], isOffline, isOffline || inSync < least, inSync == least]
             guard !isFiltered || zip(filters, matches).contains(where: { arguments.has($0) && $1 }) else { continue }
-            Console.line(
-                "\tTopic: \(topic.name)\tPartition: \(partition.index)\tLeader: \(isOffline ? "none" : "\(partition.leader)")\t"
-                    + "Replicas: \(list(partition.replicas))\tIsr: \(list(partition.inSync))\tElr: \tLastKnownElr: ")
+            Console.fields([
+                "", "Topic: \(topic.name)", "Partition: \(partition.index)", "Leader: \(isOffline ? "none" : "\(partition.leader)")",
+                "Replicas: \(list(partition.replicas))", "Isr: \(list(partition.inSync))", "Elr: ", "LastKnownElr: ",
+            ])
         }
     }
 }

@@ -21,15 +21,28 @@ enum Console {
         }
     }
 
-    private static let layout = "\n\t"
-    private static let receipts = Variables.ofProcess[Variables.outputReceipts].flatMap { Int32($0) }
+    static let receipts = Variables.ofProcess[Variables.outputReceipts].flatMap { Int32($0) }
 
-    static func line(_ text: String) { write(Data((text.plain(keeping: layout) + "\n").utf8)) }
+    /// Prints exactly one line. Line breaks and other control characters are escaped, because they may come from a client's name.
+    static func line(_ text: String) { lines([text]) }
 
-    /// Writes to standard error, for anything that is not the command's result.
-    static func note(_ text: String) {
+    static func lines(_ texts: [String]) { write(Data(texts.map { $0.plain() + "\n" }.joined().utf8)) }
+
+    /// Prints one line of fields that tabs separate.
+    static func fields(_ texts: [String]) { write(Data((texts.map { $0.plain() }.joined(separator: "\t") + "\n").utf8)) }
+
+    /// Prints text with its line breaks and tabs. Any name in it must be a `ShownName`, or be escaped otherwise.
+    static func document(_ text: String) { write(Data((text.plain(keeping: "\n\t") + "\n").utf8)) }
+
+    /// Writes exactly one line to standard error, for anything that is not the command's result.
+    static func note(_ text: String) { writeNote(text.plain()) }
+
+    /// Like ``document(_:)``, for standard error.
+    static func noteDocument(_ text: String) { writeNote(text.plain(keeping: "\n\t")) }
+
+    private static func writeNote(_ text: String) {
         // A failure to write to standard error cannot be reported anywhere.
-        do { try FileHandle.standardError.write(contentsOf: Data((text.plain(keeping: layout) + "\n").utf8)) } catch { return }
+        do { try FileHandle.standardError.write(contentsOf: Data((text + "\n").utf8)) } catch { return }
     }
 
     /// One line of JSON with its keys in order of name.

@@ -1,17 +1,19 @@
+import DisplayText
 import Foundation
 import NIOCore
 
 /// Buffers lines for standard output. One system call per record would cost more than everything else.
 struct OutputBuffer {
-    private static let bytesMax = 256 << 10
-
+    private let bytesMax: Int
     private var bytes = ByteBuffer()
     let encoder: JSONEncoder
     private let endsOnFailure: Bool
     private var failure: Console.Failure?
 
     /// - Parameter endsOnFailure: whether a failed write ends the program at once. Otherwise the rest is dropped, and ``finish()`` throws.
-    init(endsOnFailure: Bool = true) {
+    /// - Parameter bytesMax: the size at which the buffer is written.
+    init(endsOnFailure: Bool = true, bytesMax: Int = 256 << 10) {
+        self.bytesMax = bytesMax
         self.endsOnFailure = endsOnFailure
         encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -28,18 +30,22 @@ struct OutputBuffer {
         endLine()
     }
 
-    mutating func json(_ value: some Encodable) throws {
-        bytes.writeBytes(try encoder.encode(value))
-        endLine()
-    }
+    /// The encoder leaves some characters that a terminal obeys. `plain` writes them as JSON's escapes.
+    mutating func json(_ value: some Encodable) throws { line(String(decoding: try encoder.encode(value), as: UTF8.self).plain()) }
 
     /// Appends part of a line.
     mutating func append(_ part: ByteBuffer) {
         bytes.writeImmutableBuffer(part)
-        if bytes.readableBytes >= Self.bytesMax { flush() }
+        if bytes.readableBytes >= bytesMax { flush() }
     }
 
     mutating func append(_ part: String) { append(ByteBuffer(string: part)) }
+
+    /// Removes the buffered bytes, for a caller that writes them itself.
+    mutating func take() -> ByteBuffer {
+        defer { bytes = ByteBuffer() }
+        return bytes
+    }
 
     mutating func flush() {
         guard bytes.readableBytes > 0 else { return }
@@ -55,6 +61,6 @@ struct OutputBuffer {
 
     private mutating func endLine() {
         bytes.writeInteger(UInt8(ascii: "\n"))
-        if bytes.readableBytes >= Self.bytesMax { flush() }
+        if bytes.readableBytes >= bytesMax { flush() }
     }
 }

@@ -2,11 +2,14 @@
 struct AvroReader {
     private let types: [AvroSchema.Kind]
     private var input: PayloadReader
+    /// Nil if no branch is named.
+    private let branchNames: AvroBranchNames?
 
     static func read(_ payload: ArraySlice<UInt8>, as schema: AvroSchema, into json: inout JSONWriter) throws {
         // Confluent's serializers write the value of the schema "bytes" without its length.
         if case .bytes(nil) = schema.types[schema.root] { return try json.base64(payload) }
-        var reader = AvroReader(types: schema.types, input: PayloadReader(payload))
+        let branchNames = json.namesBranches ? AvroBranchNames(schema, payloadBytes: payload.count) : nil
+        var reader = AvroReader(types: schema.types, input: PayloadReader(payload), branchNames: branchNames)
         try reader.value(schema.root, depth: 0, &json)
         guard reader.input.rest.isEmpty else { throw FormatError("the value ends \(reader.input.rest.count) bytes before the data") }
     }
@@ -30,7 +33,12 @@ struct AvroReader {
         case .bytes(let logical): try Self.write(sized(), as: logical, &json)
         case .fixed(let size, let logical): try Self.write(input.take(size), as: logical, &json)
         case .enumeration(let symbols): try json.string(symbols[index(below: symbols.count, of: "an enum")])
-        case .union(let branches): try value(branches[index(below: branches.count, of: "a union")], depth: depth + 1, &json)
+        case .union(let branches):
+            let branch = try index(below: branches.count, of: "a union")
+            let start = json.end
+            try value(branches[branch], depth: depth + 1, &json)
+            let name = branchNames?.name(ofBranch: branch, in: type, for: json.value(at: start))
+            if let name { try json.nameBranch(name, at: start) }
         case .array(let item): try blocks(of: item, isMap: false, depth: depth, &json)
         case .map(let item): try blocks(of: item, isMap: true, depth: depth, &json)
         case .record(let fields):

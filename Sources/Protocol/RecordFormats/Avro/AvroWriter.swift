@@ -1,6 +1,6 @@
 import TextCoding
 
-/// Converts JSON to Avro's binary encoding. It accepts what `AvroReader` writes, and also unions in the form `{"BRANCH": value}`.
+/// Converts JSON to Avro's binary encoding. It accepts what `AvroReader` writes. Any union may have the form `{"BRANCH": value}`.
 struct AvroWriter {
     private let schema: AvroSchema
     private let budget: StepBudget
@@ -16,6 +16,14 @@ struct AvroWriter {
         if case .bytes(nil) = schema.types[schema.root] { return try writer.bytes(value, as: nil, of: schema.root) }
         try writer.write(value, as: schema.root, depth: 0)
         return writer.output
+    }
+
+    /// The branch that a union would get for `value`.
+    static func branch(for value: JSONValue, in union: Int, of schema: AvroSchema, _ budget: StepBudget) throws -> Int {
+        var writer = AvroWriter(schema: schema, budget: budget)
+        try writer.write(value, as: union, depth: 0)
+        var output = PayloadReader(writer.output[...])
+        return try output.zigzag()
     }
 
     static func checkDefaults(in schema: AvroSchema, _ budget: StepBudget) throws {
@@ -88,26 +96,52 @@ struct AvroWriter {
         }
     }
 
+    /// A branch that the value names is tried first, and then the branches of each rank together. Exactly one of these may fit.
     private mutating func union(_ value: JSONValue, _ type: Int, _ branches: [Int], depth: Int) throws {
         try budget.charge(branches.count)
-        var attempts = branches.indices.sorted { rank(branches[$0]) < rank(branches[$1]) }.map { ($0, value) }
+        var rounds: [(indexes: [Int], value: JSONValue)] = (0...2).map { round in
+            (branches.indices.filter { rank(branches[$0]) == round }, value)
+        }
+        var namedError: FormatError?
         if !isInDefault, let members = value.members, members.count == 1,
             let index = branches.firstIndex(where: { schema.details[$0].label == members[0].name })
         {
-            attempts.append((index, members[0].value))
+            rounds.insert(([index], members[0].value), at: 0)
         }
         let start = output.count
         var errors: [FormatError] = []
-        for (index, value) in attempts {
-            do {
-                output.appendZigzag(index)
-                return try write(value, as: branches[index], depth: depth)
-            } catch let error as FormatError where !error.isOverLimit {
-                output.removeLast(output.count - start)
-                if schema.details[branches[index]].keyword != "null" { errors.append(error) }
+        for (round, (indexes, value)) in rounds.enumerated() {
+            var fitting: Int?
+            for index in indexes {
+                let end = output.count
+                do {
+                    output.appendZigzag(index)
+                    try write(value, as: branches[index], depth: depth)
+                } catch let error as FormatError where !error.isOverLimit && !error.isAmbiguous {
+                    output.removeLast(output.count - end)
+                    if rounds.count > 3, round == 0 {
+                        namedError = error
+                    } else if schema.details[branches[index]].keyword != "null" {
+                        errors.append(error)
+                    }
+                    continue
+                }
+                // A number means the same in each branch that holds it exactly. The specification chooses the branch of a default.
+                if isInDefault || value.literal != nil { return }
+                if let fitting { throw ambiguity(of: value, branches[fitting], branches[index]) }
+                fitting = index
             }
+            if output.count > start { return }
         }
+        if let namedError { errors.append(namedError) }
         throw errors.last { errors.count == 1 || !$0.field.isEmpty } ?? value.mismatch(expected: "one of \(schema.summary(of: type))")
+    }
+
+    private func ambiguity(of value: JSONValue, _ one: Int, _ other: Int) -> FormatError {
+        let labels = [one, other].map { schema.details[$0].label.excerpt() }
+        var error = FormatError("\(value.summary) fits both \(labels[0]) and \(labels[1]): name the branch, as in {\"\(labels[1])\": ...}")
+        error.isAmbiguous = true
+        return error
     }
 
     private mutating func scalar(_ value: JSONValue, as type: Int) throws {

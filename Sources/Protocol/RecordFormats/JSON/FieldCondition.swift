@@ -7,7 +7,10 @@ package struct FieldCondition: Sendable {
         alternatives = try Self.split(text[...], at: "||").map { try Self.split($0, at: "&&").map { try FieldComparison(String($0)) } }
     }
 
-    package func holds(for document: JSONValue) -> Bool { alternatives.contains { $0.allSatisfy { $0.holds(for: document) } } }
+    /// - Parameter bare: the same document without the names of union branches. A path may then have these names or omit them.
+    package func holds(for document: JSONValue, bare: JSONValue? = nil) -> Bool {
+        alternatives.contains { all in all.allSatisfy { $0.holds(for: document) || bare.map($0.holds(for:)) == true } }
+    }
 
     /// Skips quoted values. A quote opens one only after a comparison sign, so that `name=O'Brien` needs none.
     private static func split(_ text: Substring, at separator: String) throws -> [Substring] {

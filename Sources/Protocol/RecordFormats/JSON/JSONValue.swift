@@ -48,7 +48,7 @@ package enum JSONValue: Hashable, Sendable {
             try value.checkMarks()
             return value
         } catch let error as FormatError where !error.isOverLimit {
-            let line: Int = 1 + bytes.dropLast(parser.rest.count).count(where: { $0 == 0x0A })
+            let line: Int = bytes.dropLast(parser.rest.count).lastLineNumber
             throw line == 1 ? error : FormatError("line \(line): \(error)")
         }
     }

@@ -8,13 +8,35 @@ struct JSONWriter {
     private let workMax: Int
     /// If true, the writer only counts, because its caller only validates.
     let discards: Bool
+    /// Whether a union's value gets the name of its branch if it could be mistaken for another branch.
+    let namesBranches: Bool
+    private(set) var hasNamedBranch = false
 
-    init(workMax: Int, discards: Bool = false) {
+    init(workMax: Int, discards: Bool = false, namesBranches: Bool = true) {
+        self.namesBranches = namesBranches && !discards
         self.workMax = workMax
         self.discards = discards
     }
 
     var text: String { String(decoding: bytes, as: UTF8.self) }
+
+    /// The position at which the next value will be written.
+    var end: Int { bytes.count }
+
+    /// The last value, which was written at `start`.
+    func value(at start: Int) -> ArraySlice<UInt8> { bytes[start...].drop { $0 == UInt8(ascii: ",") } }
+
+    /// Replaces the last value, which was written at `start`, with `{"BRANCH":value}`.
+    mutating func nameBranch(_ branch: String, at start: Int) throws {
+        let value = Array(self.value(at: start))
+        try charge(value.count / 64)
+        bytes.removeSubrange(start...)
+        try token("{")
+        try key(branch)
+        bytes += value
+        try append("}")
+        hasNamedBranch = true
+    }
 
     mutating func charge(_ amount: Int) throws {
         work += amount
@@ -102,11 +124,14 @@ extension ArraySlice<UInt8> {
     /// The length of the comment at the start, in either of C's styles. Nil if there is none, or if it is not closed.
     var commentLength: Int? {
         guard first == UInt8(ascii: "/") else { return nil }
-        if starts(with: "//".utf8) { return prefix { $0 != 0x0A }.count }
+        if starts(with: "//".utf8) { return prefix { $0 != 0x0A && $0 != 0x0D }.count }
         guard starts(with: "/*".utf8) else { return nil }
         let end = indices.dropFirst(3).first { self[$0] == UInt8(ascii: "/") && self[$0 - 1] == UInt8(ascii: "*") }
         return end.map { $0 + 1 - startIndex }
     }
+
+    /// The number of the line in which the bytes end. A line may end in LF, CRLF or CR.
+    var lastLineNumber: Int { 1 + indices.count { self[$0] == 0x0D || self[$0] == 0x0A && ($0 == startIndex || self[$0 - 1] != 0x0D) } }
 
     func validatedText() throws -> String {
         // The validating initializer looks up generic types at each call.

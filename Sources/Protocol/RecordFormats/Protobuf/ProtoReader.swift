@@ -178,7 +178,10 @@ struct ProtoReader {
             guard abs(nanoseconds) < 1_000_000_000, seconds.signum() * nanoseconds.signum() >= 0 else { return false }
             try json.string("\(seconds < 0 || nanoseconds < 0 ? "-" : "")\(seconds.magnitude)\(ValueText.fraction(abs(nanoseconds)))s")
         case "google.protobuf.FieldMask":
-            try json.string((found.byNumber[1] ?? []).map { try $0.bytes.validatedText() }.joined(separator: ","))
+            let paths = try (found.byNumber[1] ?? []).map { try $0.bytes.validatedText() }
+            // In the string, a capital letter stands for an underscore and a small one.
+            guard paths.allSatisfy({ !$0.isEmpty && !$0.contains { $0.isUppercase || $0 == "," } }) else { return false }
+            try json.string(paths.joined(separator: ","))
         case "confluent.type.Decimal":
             try json.string(ValueText.decimal(found[1].bytes, scale: Int(Int32(truncatingIfNeeded: found[3].bits))))
         case "google.protobuf.Any":

@@ -79,7 +79,7 @@ struct ProtoTokens {
 
     func error(_ problem: String, at offset: Int? = nil) -> FormatError {
         let end = offset ?? (position < tokens.count ? tokens[position].offset : bytes.count)
-        return FormatError("line \(1 + bytes[..<end].count { $0 == 0x0A }): \(problem)")
+        return FormatError("line \(bytes[..<end].lastLineNumber): \(problem)")
     }
 
     func unexpected(_ wanted: String) -> FormatError {

@@ -1,3 +1,4 @@
+import DisplayText
 import Environment
 
 /// The rules of `deletion.protection.enable`, which keeps requests from deleting a topic or its records.
@@ -10,7 +11,7 @@ package enum DeletionProtection {
     package static func refusal(for topic: String) -> String { "Topic '\(topic)' is protected from deletion. \(remedy(for: topic))" }
 
     package static func remedy(for topic: String) -> String {
-        "To end the protection, run `martlet topics alter \(topic) --config \(key.name)=false`"
+        "To end the protection, run `" + ShownName(topic).command("martlet topics alter", options: "--config \(key.name)=false") + "`"
     }
 
     /// Why a topic cannot have these settings; nil if it can.

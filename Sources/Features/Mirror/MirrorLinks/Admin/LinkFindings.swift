@@ -116,8 +116,7 @@ struct LinkFindings {
 
     /// A group id may have any character.
     private func moveCommand(for group: LinkGroupStatus) -> String {
-        let endOfOptions = group.name.hasPrefix("-") ? "-- " : ""
-        return "`martlet mirror move-group \(link) \(endOfOptions)\(group.name.shellWord)`"
+        "`" + ShownName(group.name).command("martlet mirror move-group \(link)") + "`"
     }
 
     /// Nil if the group needs no attention.

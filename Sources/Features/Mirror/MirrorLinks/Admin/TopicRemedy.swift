@@ -1,4 +1,5 @@
 import ClusterMetadata
+import DisplayText
 import Mirror
 
 /// Words the remedies that concern only some topics of a link.
@@ -20,7 +21,7 @@ struct TopicRemedy {
     var force: String { command("promote", "--force") }
 
     /// For a single topic.
-    var delete: String { "`martlet topics delete \(topics[0])`" }
+    var delete: String { "`" + ShownName(topics[0]).command("martlet topics delete") + "`" }
 
     /// A running consumer would keep its position if the new topic has passed it. Nothing tells it from one that comes from the source.
     var forRecreation: String {

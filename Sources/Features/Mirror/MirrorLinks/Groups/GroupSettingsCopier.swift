@@ -99,7 +99,7 @@ struct GroupSettingsPlan: Sendable {
         if !topic.hasPrefix(broker[Keys.deadLetterPrefix]) {
             problem = "its dead-letter topic \(topic) lacks this cluster's \(Keys.deadLetterPrefix.name), so change that setting"
         } else if checksAcls, exposesMore, wanted[owner] == nil {
-            let command = "martlet groups configure \(group.shellWord) --dead-letter-topic \(topic)"
+            let command = ShownName(group).command("martlet groups configure", options: "--dead-letter-topic \(topic)")
             problem = "its dead letters need a user of this cluster, so mirror \(topic), and run `\(command)` as that user"
         } else {
             let exists = hasDeadLetterTopic || image.topics[topic] != nil || broker[Keys.deadLetterAutoCreate]

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import DisplayText
 import Environment
 import HashTreeCollections
 import KafkaProtocol
@@ -152,7 +153,7 @@ struct TopicPlan: Sendable {
             if setting.name == TopicConfigs.remoteStorageEnable.name, setting.value == "true", image.topics[topic]?.writesToArchive != true
             {
                 let text = "topic \(topic) uses tiered storage on the source, but keeps all its records on the nodes' disks here"
-                let remedy = "Run `martlet topics alter \(topic) --config \(setting.name)=true`"
+                let remedy = "Run `" + ShownName(topic).command("martlet topics alter", options: "--config \(setting.name)=true") + "`"
                 findings.append(MirrorFinding(.topicTiered, text, remedy: remedy))
             }
             guard MirroredSettings.followsSource(setting.name) else { continue }

@@ -1,6 +1,7 @@
 import ArchiveRestore
 import ArgumentParser
 import ClusterTools
+import DisplayText
 import Platform
 
 struct RestoreArchive: AsyncParsableCommand {
@@ -67,7 +68,7 @@ struct RestoreArchive: AsyncParsableCommand {
                 guard failures.isEmpty else {
                     let what = confirmation.dryRun ? "the restore would be incomplete" : "the restore is incomplete"
                     throw ArchiveProblem(
-                        "\(what):\n" + failures.map { "  \($0)\n" }.joined() + "Remove the cause, and run the command again")
+                        "\(what):\n" + failures.map { "  \($0.plain())\n" }.joined() + "Remove the cause, and run the command again")
                 }
                 if confirmation.dryRun { Console.line("nothing was changed: omit --dry-run to restore") }
             }

@@ -121,7 +121,7 @@ struct AddNode: AsyncParsableCommand {
             if view.broker(node) != nil { return }
             if !hasPrinted {
                 let lines = ["node \(node) has not joined yet. Start it:", "  \(settings.command)"] + settings.instructions
-                Console.note((lines + ["waiting for it"]).joined(separator: "\n"))
+                for line in lines + ["waiting for it"] { Console.note(line) }
             }
             hasPrinted = true
             try await Task.sleep(for: .milliseconds(200))

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Browsing
 import ClusterTools
+import DisplayText
 import KafkaClient
 
 struct DescribeGroups: AsyncParsableCommand {
@@ -143,18 +144,19 @@ struct DescribeGroups: AsyncParsableCommand {
                 if let lags { LagText.noteGaps(in: lags.ages) }
                 if let outage = lags?.outage { outages.append("the lag of \(group.id) is incomplete: \(outage)") }
             }
-            if !outages.isEmpty { throw KafkaClientError.invalid(outages.joined(separator: "\n")) }
+            if !outages.isEmpty { throw KafkaClientError.invalid(outages.joined(separator: "; ")) }
         }
     }
 
-    private func text(_ value: String) -> String { value.isEmpty ? "-" : value }
+    private func text(_ value: String) -> String { value.isEmpty ? "-" : ShownName(value).description }
 
     private func show(_ member: Member, protocolType: String) {
-        let facts = [
-            member.member, member.instance.map { "instance \($0)" }, "client \(text(member.client))", "host \(text(member.host))",
-            member.rack.map { "rack \($0)" }, member.away == true ? "away" : member.epoch.map { "epoch \($0)" },
-            member.type == "classic" ? "type classic" : nil, member.expression.map { "expression \($0)" },
-            member.streams.map { "process \($0.process)" }, member.streams?.endpoint.map { "endpoint \($0)" },
+        let facts: [String?] = [
+            text(member.member), member.instance.map { "instance \(text($0))" }, "client \(text(member.client))",
+            "host \(text(member.host))",
+            member.rack.map { "rack \(text($0))" }, member.away == true ? "away" : member.epoch.map { "epoch \($0)" },
+            member.type == "classic" ? "type classic" : nil, member.expression.map { "expression \(text($0))" },
+            member.streams.map { "process \(text($0.process))" }, member.streams?.endpoint.map { "endpoint \(text($0))" },
         ]
         Console.line("  " + facts.compactMap { $0 }.joined(separator: "  "))
         Console.line("    \(member.assigned?.description ?? "(an assignment of protocol \(text(protocolType)))")")
@@ -168,8 +170,9 @@ struct DescribeGroups: AsyncParsableCommand {
 
     private func show(_ description: Description) {
         func number(_ value: Int64?) -> String { value.map(String.init) ?? "-" }
-        var head = "\(description.group)  state \(description.state)  type \(description.type)  protocol \(text(description.protocolType))"
-        head += "  assignor \(text(description.assignor))  coordinator \(description.coordinator)"
+        var head = "\(text(description.group))  state \(description.state)  type \(description.type)"
+        head +=
+            "  protocol \(text(description.protocolType))  assignor \(text(description.assignor))  coordinator \(description.coordinator)"
         if let generation = description.generation { head += "  \(description.type == "classic" ? "generation" : "epoch") \(generation)" }
         if let epoch = description.assignmentEpoch { head += "  assignment epoch \(epoch)" }
         Console.line(head)
@@ -191,7 +194,7 @@ struct DescribeGroups: AsyncParsableCommand {
                 var cells = [row.topic, "\(row.partition)", number(row.committed), start]
                 cells += [number(row.logEnd), LagText.records(row.lag, isEstimate: row.lagIsEstimate) + lost]
                 if age { cells.append(row.ageMs.map(RebalanceSummary.span) ?? "-") }
-                cells += [text(row.client ?? ""), row.member ?? "-"]
+                cells += [text(row.client ?? ""), text(row.member ?? "")]
                 if !age { cells.append(LagText.age(row.ageMs)) }
                 return cells
             })

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import DisplayText
 import KafkaClient
 
 struct ExplainGroup: AsyncParsableCommand {
@@ -73,11 +74,12 @@ struct ExplainGroup: AsyncParsableCommand {
     private func show(_ explanation: Explanation) {
         let generation = explanation.generation.map { "\(explanation.type == "classic" ? "generation" : "epoch") \($0), " } ?? ""
         let members = explanation.members == 1 ? "1 member" : "\(explanation.members) members"
-        Console.line("\(explanation.group)  \(explanation.state), \(generation)\(members), coordinator \(explanation.coordinator)")
+        let group = ShownName(explanation.group)
+        Console.line("\(group)  \(explanation.state), \(generation)\(members), coordinator \(explanation.coordinator)")
         if explanation.rebalances.isEmpty { Console.line("  (no rebalance is on record)") }
         for story in explanation.rebalances { for line in story.words { Console.line("  \(line)") } }
         for (member, partitions) in (explanation.revoking ?? [:]).sorted(by: { $0.key < $1.key }) {
-            Console.line("  \(member) has yet to revoke \(partitions)")
+            Console.line("  \(ShownName(member)) has yet to revoke \(partitions)")
         }
         for unmatched in explanation.unmatched ?? [] { Console.line("  \(unmatched.text)") }
         if let reason = explanation.notReady { Console.line("  not ready: \(reason)") }

@@ -25,25 +25,25 @@ struct GroupCreation {
         do throws(KafkaClientError) {
             suggestion = try await GroupMessages.suggestion(for: group, client)
         } catch {
-            Console.note("listing the groups to check the name \(group.plain()) failed: \(error)")
+            Console.note("listing the groups to check the name \(ShownName(group)) failed: \(error)")
         }
     }
 
     /// Ends a sentence about the group.
-    private var ending: String { suggestion.isEmpty ? "." : suggestion.plain() }
+    private var ending: String { suggestion.isEmpty ? "." : suggestion }
 
     /// Call this before the commit.
     func confirm() throws {
         guard !suggestion.isEmpty, Confirmation.isTerminal(STDIN_FILENO), Confirmation.isTerminal(STDERR_FILENO) else { return }
-        Console.note("Group \(group.plain()) does not exist\(ending) To create it, type yes (--create skips this question):")
+        Console.note("Group \(ShownName(group)) does not exist\(ending) To create it, type yes (--create skips this question):")
         guard readLine() != "yes" else { return }
         Console.note("nothing was changed")
         throw ExitCode.failure
     }
 
     func report(executed: Bool) {
-        guard executed else { return Console.note("group \(group.plain()) does not exist: --execute would create it\(ending)") }
-        let advice = " If that was a mistake, run `martlet groups delete \(group.shellWord.plain())`."
-        Console.note("created group \(group.plain()), which did not exist\(ending)" + (isIntended ? "" : advice))
+        guard executed else { return Console.note("group \(ShownName(group)) does not exist: --execute would create it\(ending)") }
+        let advice = " If that was a mistake, run `\(ShownName(group).command("martlet groups delete"))`."
+        Console.note("created group \(ShownName(group)), which did not exist\(ending)" + (isIntended ? "" : advice))
     }
 }

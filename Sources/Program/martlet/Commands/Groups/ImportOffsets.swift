@@ -1,6 +1,8 @@
 import ArgumentParser
 import ClusterTools
+import DisplayText
 import KafkaClient
+import KafkaProtocol
 
 struct ImportOffsets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -62,7 +64,7 @@ struct ImportOffsets: AsyncParsableCommand {
                 switch output {
                 case .json: try Console.json(ResetOffsets.Line(group: name, executed: mode.execute, partitions: plan))
                 case .table:
-                    Console.line(name)
+                    Console.line(ShownName(name).description)
                     Console.table(
                         ["  TOPIC", "PARTITION", "COMMITTED", "NEW", "NOTE"],
                         plan.map {
@@ -78,14 +80,14 @@ struct ImportOffsets: AsyncParsableCommand {
     static func groups(in lines: [OffsetLine], named: String?) throws(KafkaClientError) -> [(name: String, lines: [OffsetLine])] {
         if lines.isEmpty { throw .invalid("the file has no offsets") }
         if let named {
-            let others = Set(lines.compactMap(\.group))
+            let others = Set(lines.compactMap(\.group).map(Name.init))
             guard others.count <= 1 else {
                 throw .invalid("the file has offsets of \(others.count) groups: omit --group, or split the file")
             }
             return [(named, lines)]
         }
         if lines.contains(where: { $0.group == nil }) { throw .invalid("the file does not name a group: give --group") }
-        return Dictionary(grouping: lines) { $0.group ?? "" }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+        return Dictionary(grouping: lines) { Name($0.group ?? "") }.sorted { $0.key < $1.key }.map { ($0.key.text, $0.value) }
     }
 
     static func commit(_ plan: [PlannedOffset], _ lines: [OffsetLine], to target: GroupPositions) async throws {

@@ -2,6 +2,7 @@ import ArgumentParser
 import Browsing
 import ClusterTools
 import KafkaClient
+import KafkaProtocol
 
 struct ListGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -53,16 +54,17 @@ struct ListGroups: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             let (groups, outage) = try await list(client)
-            var counts: [String: Int] = [:]
+            var counts: [Name: Int] = [:]
             if members {
-                for group in try await client.describeGroups(groups.map(\.id)) { counts[group.id] = group.members.count }
+                for group in try await client.describeGroups(groups.map(\.id)) { counts[Name(group.id)] = group.members.count }
             }
             let census = lag ? await GroupCensus(of: groups, ages: RecordAges(.command), client) : nil
             let lines = groups.enumerated().map { index, group in
                 let measured = census?.groups[index]
                 return Line(
                     group: group.id, state: group.state, type: group.type, protocolType: group.protocolType,
-                    coordinator: group.coordinator, members: counts[group.id], lag: measured?.lag, lagIsEstimate: measured?.lagIsEstimate,
+                    coordinator: group.coordinator, members: counts[Name(group.id)], lag: measured?.lag,
+                    lagIsEstimate: measured?.lagIsEstimate,
                     ageMs: measured?.ageMs, ageIsPartial: measured?.ageIsPartial)
             }
             switch output {

@@ -122,7 +122,7 @@ struct ResetOffsets: AsyncParsableCommand {
             let plan = try await client.planReset(of: places, to: target, committed: committed)
             try await noteOtherCluster(of: lines, client)
             if committed.isEmpty, creation == nil {
-                Console.note("group \(group.plain()) has no committed offsets yet: check its name if you expected some")
+                Console.note("group \(ShownName(group)) has no committed offsets yet: check its name if you expected some")
             }
             if !committed.isEmpty, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
             if mode.execute {
@@ -139,7 +139,7 @@ struct ResetOffsets: AsyncParsableCommand {
         var asShare = share
         if !share, !description.exists {
             asShare = try await GroupConfigAdmin(client, group: group).hasShareSettings()
-            if asShare { Console.note("group \(group.plain()) has the settings of a share group, so --share is implied") }
+            if asShare { Console.note("group \(ShownName(group)) has the settings of a share group, so --share is implied") }
         }
         return try GroupPositions(of: description, asShare: asShare, client)
     }
@@ -159,7 +159,7 @@ struct ResetOffsets: AsyncParsableCommand {
                 try creation?.confirm()
                 try await copy.apply()
             }
-            if !copy.kept.isEmpty { Console.note("group \(source.plain()) has no offset of \(copy.kept.abridged): left unchanged") }
+            if !copy.kept.isEmpty { Console.note("group \(ShownName(source)) has no offset of \(copy.kept.abridged): left unchanged") }
             try report(copy.plan, creation)
         }
     }
@@ -203,7 +203,7 @@ struct ResetOffsets: AsyncParsableCommand {
     }
 
     private func fileLines(_ path: String) throws -> [OffsetLine] {
-        let lines = try OffsetLine.readFile(path, note: Console.note).filter { $0.group == nil || $0.group == group }
+        let lines = try OffsetLine.readFile(path, note: Console.note).filter { $0.belongs(to: group) }
         if lines.isEmpty { throw KafkaClientError.invalid("\(path) has no offsets for group \(group)") }
         return lines
     }

@@ -27,10 +27,11 @@ struct ShareGroupDescription: Encodable {
     }
 
     func show() {
-        Console.line("\(group)  state \(state)  type \(type)  coordinator \(coordinator)  epoch \(generation ?? 0)")
+        Console.line("\(ShownName(group))  state \(state)  type \(type)  coordinator \(coordinator)  epoch \(generation ?? 0)")
         if members?.isEmpty == true { Console.line("  (no members)") }
         for member in members ?? [] {
-            Console.line("  \(member.member)  client \(member.client)  host \(member.host)\n    \(member.assigned?.description ?? "-")")
+            Console.line("  \(ShownName(member.member))  client \(ShownName(member.client))  host \(member.host)")
+            Console.line("    \(member.assigned?.description ?? "-")")
         }
         guard let partitions else { return }
         if partitions.isEmpty { return Console.line("  (no start offsets)") }
@@ -43,7 +44,8 @@ struct ShareGroupDescription: Encodable {
             })
         if let lag { Console.line("  total lag: \(partitions.outage == nil ? "" : "at least ")\(lag)") }
         if lag ?? 0 > 0, ageMs != nil {
-            Console.line("  oldest unfinished record: \(LagText.age(ageMs)); see `martlet groups unfinished \(group.shellWord)`")
+            let command = ShownName(group).command("martlet groups unfinished")
+            Console.line("  oldest unfinished record: \(LagText.age(ageMs)); see `\(command)`")
         }
         for cause in Set(partitions.compactMap(\.deadLetterError)).sorted() { Console.line("  dead letters cannot be written: \(cause)") }
     }

@@ -43,7 +43,7 @@ struct KubernetesRequest: AsyncParsableCommand {
         }
         guard verb == .get else { return }
         let resource = try JSONValue(parsing: ArraySlice(response.body.readableBytesView))
-        Console.line(Self.fields(of: resource, at: "").joined(separator: "\n"))
+        Console.document(Self.fields(of: resource, at: "").joined(separator: "\n"))
     }
 
     private func makeRequest() throws -> HTTPCall {

@@ -28,7 +28,7 @@ struct Consume: AsyncParsableCommand {
               martlet consume orders payments --from -1h --until -30m --format '%t %d{iso} %k %v\\n'
               martlet consume orders --schema-registry http://localhost:8081 --output text
               martlet consume orders --field 'total>=100' --header source=web --last 5
-              martlet consume --regex 'orders-.*' --group audit --isolation read_committed
+              martlet consume --regex 'orders-.*' --group audit
               martlet consume mail --share-group mailers --follow
             """)
 
@@ -97,8 +97,10 @@ struct Consume: AsyncParsableCommand {
 
     @Option(
         name: [.long, .customLong("isolation-level")],
-        help: ArgumentHelp("read_committed leaves out aborted records, and stops before an open transaction.", valueName: "level"))
-    var isolation: Isolation = .uncommitted
+        help: ArgumentHelp(
+            "read_committed (the default) leaves out aborted records, and stops before an open transaction. read_uncommitted prints both.",
+            valueName: "level"))
+    var isolation: Isolation?
 
     @Option(help: "value (the default), text with all fields, or json.") var output: Output?
 
@@ -187,7 +189,7 @@ struct Consume: AsyncParsableCommand {
         if follows, let hint = printer.selector?.filter.hint { Console.note(hint) }
         try await cluster.withClient(failingOver: true) { client in
             var options = ConsumerOptions()
-            options.readsCommitted = isolation == .committed || readCommitted
+            options.readsCommitted = isolation != .uncommitted || readCommitted
             options.retryTimeout = client.options.retryTimeout
             options.recordsMax = .max
             options.fetchBytesMax = 8 << 20
@@ -203,7 +205,7 @@ struct Consume: AsyncParsableCommand {
             }
             let watch = follows ? NewPartitionWatch(choice, known: places, report: Console.note) : nil
             var lookup = try await lookup(for: places, client)
-            if options.readsCommitted, !follows, window.until == nil { try await noteOpenTransactions(in: places, &lookup) }
+            if options.readsCommitted { try await noteOpenTransactions(in: places, until: window.until, follows: follows, &lookup) }
             if follows, let outage = PartitionOutage(of: lookup) { Console.note("\(outage). Reading continues") }
             let stalled: [TopicPartition]
             if let groupID {
@@ -243,12 +245,17 @@ struct Consume: AsyncParsableCommand {
         }
     }
 
-    private func noteOpenTransactions(in places: [TopicPartition], _ lookup: inout AvailableOffsets) async throws {
+    private func noteOpenTransactions(
+        in places: [TopicPartition], until: ReadBounds.Position?, follows: Bool, _ lookup: inout AvailableOffsets
+    ) async throws {
         // In this order, a record that arrives between the two requests does not look like an open transaction.
-        let ends = try await lookup.offsets(of: .latest, in: places)
+        let wanted = try await ReadBounds(until: until).ranges(in: places, &lookup, committedOnly: false)
         let stable = try await lookup.offsets(of: .latest, in: places, committedOnly: true)
-        let open = stable.filter { $0.value < ends[$0.key] ?? 0 }.sorted { $0.key < $1.key }.map { "\($0.key) at offset \($0.value)" }
-        if !open.isEmpty { Console.note("reading stops before an open transaction in \(open.abridged); --follow waits for its end") }
+        let open = stable.filter { $0.value < wanted[$0.key]?.end ?? 0 }.sorted { $0.key < $1.key }
+        guard !open.isEmpty else { return }
+        Console.note(
+            "reading \(follows ? "waits" : "stops") before an open transaction in \(open.map { "\($0.key) at offset \($0.value)" }.abridged); "
+                + (follows || until != nil ? "" : "--follow waits for its end, and ") + "--isolation read_uncommitted reads past it")
     }
 
     private func choice() throws -> TopicChoice { try TopicChoice(topics + namedTopics, areExpressions: regex, partitions: partitions) }

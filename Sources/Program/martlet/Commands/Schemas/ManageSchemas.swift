@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import DisplayText
 import NodeConfig
 import RecordFormats
 
@@ -178,7 +179,7 @@ struct ImportSchemas: AsyncParsableCommand {
             )
         }
         let sections = [("the import is incomplete:", report.problems), ("the registries differ:", report.differences)]
-        let failures = sections.filter { !$0.1.isEmpty }.map { ([$0.0] + $0.1).joined(separator: "\n  ") }
+        let failures = sections.filter { !$0.1.isEmpty }.map { ([$0.0] + $0.1.map { $0.plain() }).joined(separator: "\n  ") }
         guard failures.isEmpty else { throw FormatError(failures.joined(separator: "\n")) }
     }
 }

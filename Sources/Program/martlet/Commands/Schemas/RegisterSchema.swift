@@ -107,7 +107,7 @@ struct RegisterSchema: AsyncParsableCommand {
             do {
                 (number, id) = try await proposal.register(in: registry)
             } catch let error as RegistryClient.Rejection where error.status == 409 {
-                Console.note("Error: \(error)")
+                Console.noteDocument("Error: \(error)")
                 throw CheckSchema.incompatible
             }
             guard options.output == .table else { return try Console.json(Line(subject: schema.subject, version: number, id: id)) }

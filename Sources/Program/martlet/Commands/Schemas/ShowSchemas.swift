@@ -103,7 +103,7 @@ struct ShowSchema: AsyncParsableCommand {
         Console.note("\(version.subject), version \(version.number), id \(version.id), \(version.type)")
         let lines = version.schemaLines
         for line in version.allLines.dropFirst(lines.count + 1) { Console.note(line) }
-        Console.line(lines.joined(separator: "\n"))
+        Console.document(lines.joined(separator: "\n"))
     }
 }
 
@@ -152,7 +152,7 @@ struct DiffSchemas: AsyncParsableCommand {
             }
             lines += changed.compactMap(\.old).map { "-" + $0 }
             lines += changed.compactMap(\.new).map { "+" + $0 }
-            Console.line(lines.joined(separator: "\n"))
+            Console.document(lines.joined(separator: "\n"))
             rest = rest.dropFirst(same.count + changed.count)
         }
     }

@@ -69,7 +69,8 @@ struct AbortTransactions: AsyncParsableCommand {
         }
         if let known = try await client.openTransactions(of: [oldest.producerID]).first {
             throw KafkaClientError.invalid(
-                "the transaction at offset \(oldest.offset) of \(place) belongs to \(known.summary.id): martlet transactions abort \(known.summary.id.shellWord)"
+                "the transaction at offset \(oldest.offset) of \(place) belongs to \(ShownName(known.summary.id)): "
+                    + ShownName(known.summary.id).command("martlet transactions abort")
             )
         }
         if !confirmation.dryRun { try await client.abort(oldest, in: place) }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import DisplayText
 import KafkaClient
 import KafkaProtocol
 
@@ -31,7 +32,7 @@ struct DescribeTransactions: AsyncParsableCommand {
     }
 
     private func show(_ line: TransactionLine) {
-        var head = "\(line.id)  state \(line.state)  producer \(line.producer) epoch \(line.producerEpoch ?? -1)"
+        var head = "\(ShownName(line.id))  state \(line.state)  producer \(line.producer) epoch \(line.producerEpoch ?? -1)"
         head += "  coordinator \(line.coordinator)  timeout \(RebalanceSummary.span(Int64(line.timeoutMs ?? 0)))"
         if let open = line.openForMs { head += "  open for \(RebalanceSummary.span(open))" }
         Console.line(head)

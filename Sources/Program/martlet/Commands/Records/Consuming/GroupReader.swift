@@ -40,19 +40,26 @@ final class GroupReader: Sendable {
         var consumer = try KafkaConsumer(client, group: group, topics: Array(topics), options: options)
         var committed: [TopicPartition: Int64] = [:]
         var isDone = false
+        let pipe = OutputPipe()
         do {
             while !isDone, !isInterrupted.load(ordering: .relaxed) {
                 let polled = try await consumer.poll(wait: .milliseconds(200))
-                let unprinted = try await printer.print(polled)
-                var offsets = await consumer.positions
-                for record in unprinted.reversed() { offsets[record.partition] = record.offset }
+                var isMember = true
+                let unprinted = try await printer.print(polled, through: pipe) { unprinted in
+                    let offsets = await consumer.positions(before: unprinted)
+                    if isMember, offsets != committed { isMember = try await commit(offsets, consumer, isLast: false) }
+                    if isMember { committed = offsets }
+                    if isInterrupted.load(ordering: .relaxed) { throw CancellationError() }
+                    return isMember
+                }
+                let offsets = await consumer.positions(before: unprinted)
                 // A partition has no position for a moment after its offset was out of range.
                 let assigned = await consumer.assignment
                 let stalled = await consumer.stalled
                 watch?.note(stalled: stalled)
                 unfinished = assigned.filter { offsets[$0] ?? -1 < ends?[$0] ?? -1 }
                 isDone = printer.left == 0 || ends != nil && unfinished.allSatisfy(stalled.contains)
-                if offsets != committed, try await commit(offsets, consumer, isLast: isDone) { committed = offsets }
+                if offsets != committed, isMember || isDone, try await commit(offsets, consumer, isLast: isDone) { committed = offsets }
                 if isDone, assigned.count < places.count {
                     Console.note("\(places.count - assigned.count) of \(places.count) partitions belong to other members of group \(group)")
                 }
@@ -63,8 +70,10 @@ final class GroupReader: Sendable {
                 consumer = try KafkaConsumer(client, group: group, topics: Array(topics), options: options)
             }
         } catch {
-            await consumer.close()
-            throw error
+            guard error is CancellationError else {
+                await consumer.close()
+                throw error
+            }
         }
         await consumer.close()
         if !isDone, watch == nil { throw ExitCode(130) }

@@ -109,8 +109,43 @@ final class RecordPrinter {
             throw error
         }
         try await printAll(selected[...])
-        if !hadUndecoded, let first = selector?.firstUndecoded { Console.note("the filter skips what it cannot decode, first \(first)") }
+        if !hadUndecoded { noteUndecoded() }
         return rest
+    }
+
+    /// Like ``print(_:)``, for a caller that commits the records. A record counts as printed when the reader has taken it from `pipe`.
+    ///
+    /// - Parameter checkpoint: gets the records that are not printed yet, from time to time and before an error is thrown. It returns
+    ///   whether to print more.
+    func print(
+        _ records: [ConsumerRecord], through pipe: OutputPipe?, checkpoint: (ArraySlice<ConsumerRecord>) async throws -> Bool
+    ) async throws -> ArraySlice<ConsumerRecord> {
+        guard let pipe else { return try await print(records) }
+        var rest = records[...]
+        var printed: [ConsumerRecord] = []
+        var output = OutputBuffer(bytesMax: .max)
+        var wantsMore = true
+        let hadUndecoded = selector?.firstUndecoded != nil
+        do {
+            while wantsMore, left > 0, !rest.isEmpty {
+                if selector != nil { rest = records[(try await selector?.firstMatch(in: rest) ?? records.endIndex)...] }
+                guard let record = rest.first else { break }
+                try write(try await prepare(record), to: &output)
+                try await pipe.handOver(output.take()) { wantsMore = try await checkpoint(rest) }
+                printed.append(rest.removeFirst())
+                left -= 1
+            }
+        } catch {
+            _ = try await checkpoint(rest)
+            throw error
+        }
+        try await decoding.notePrinted(printed[...])
+        if !hadUndecoded { noteUndecoded() }
+        return rest
+    }
+
+    private func noteUndecoded() {
+        if let first = selector?.firstUndecoded { Console.note("the filter skips what it cannot decode, first \(first)") }
     }
 
     /// - Throws: if any record could not be decoded, for printing or for the filter.
