@@ -5,7 +5,7 @@ groups:
   - name: martlet
     rules:
       - alert: MartletUnavailable
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"no_controller|no_coordinator|no_leader|no_majority"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"no_controller|no_coordinator|no_leader|no_majority|under_min_isr"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -277,7 +277,7 @@ groups:
       - alert: MartletOtherProblem
         expr: >-
           max by (job, kind, affected_node) (martlet_health_problems{
-            kind!~"no_controller|no_coordinator|no_leader|no_majority",
+            kind!~"no_controller|no_coordinator|no_leader|no_majority|under_min_isr",
             kind!~"under_replicated",
             kind!~"too_few_voters",
             kind!~"node_down|node_unknown|stale_metadata",

@@ -19,7 +19,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
 
     /// The levels at which this release serves. The lowest is the last release's highest. The highest ends the time in
     /// which the last release may join.
-    public static let known = FeatureLevel(19)...FeatureLevel(20)
+    public static let known = FeatureLevel(19)...FeatureLevel(21)
 
     /// The level of empty metadata.
     public static let first = FeatureLevel(1)
@@ -118,4 +118,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let checkpointPages = FeatureLevel(19)
     /// Members of streams groups can have instance ids.
     public static let staticStreamsMembers = FeatureLevel(20)
+    /// The controller lets one of a partition's two voters continue alone.
+    public static let loneVoters = FeatureLevel(21)
+    /// The metadata records which partitions have fewer than three replicas only because the cluster was too small.
+    public static let growingTopics = FeatureLevel(21)
 }

@@ -190,4 +190,18 @@ public enum Mutant: String, CaseIterable, Sendable {
     case tombstoneStopsCompaction
     /// A batch with the sequence numbers of an aborted transaction is acknowledged as a retry, and is not written.
     case reusedSequenceAcknowledged
+    /// A batch is acknowledged when it is committed, although `min.insync.replicas` demands more copies.
+    case minimumIgnored
+    /// The controller lets a replica continue alone that was left out, and has not caught up.
+    case staleVoterGranted
+    /// A voter uses its grant to continue alone although it has reached the grant's term.
+    case expiredGrantUsed
+    /// A voter continues alone without knowing that the two voters are committed.
+    case uncommittedPairLeft
+    /// A group of two voters adds or removes one without a joint configuration.
+    case pairChangedInOneStep
+    /// A replica that has lost history rejoins although it may have been the lone voter.
+    case loneVoterRollbackIgnored
+    /// The controller grants as usual after a recovery of the metadata, which may have lost earlier grants.
+    case lostGrantsIgnored
 }

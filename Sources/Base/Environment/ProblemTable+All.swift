@@ -8,6 +8,7 @@ extension NodeProblem.Kind {
         Self("no_coordinator", .unavailable, mayStop: .noNode),
         Self("no_leader", .unavailable, mayStop: .noNode),
         Self("no_majority", .unavailable, mayStop: .noNode),
+        Self("under_min_isr", .unavailable, mayStop: .affectedNode),
         Self("under_replicated", .degraded, mayStop: .noNode),
         Self("too_few_voters", .degraded, mayStop: .noNode),
         Self("node_down", .degraded, mayStop: .affectedNode),

@@ -17,12 +17,15 @@ extension NodeProblem.Kind {
     /// Partitions can be read, but not written. Remedy: Start the nodes that are down. If their disks are lost, see
     /// docs/operate/recovery.md. Alert: MartletUnavailable.
     package static let noMajority = Self("no_majority", .unavailable, mayStop: .noNode)
+    /// Partitions have a majority, but fewer in-sync replicas than `min.insync.replicas`, so writes with `acks=all` fail. Remedy: Start the
+    /// nodes that are down, or lower the setting. Alert: MartletUnavailable.
+    package static let underMinISR = Self("under_min_isr", .unavailable, mayStop: .affectedNode)
     /// Replicas of partitions, coordinator shards or the metadata are offline, lagging or not voters yet. Remedy: Wait until they catch up.
     /// Do not stop another node. Alert: MartletUnderReplicated.
     package static let underReplicated = Self("under_replicated", .degraded, mayStop: .noNode)
-    /// The metadata and the coordinators have fewer than three voters. It is a warning if the cluster has two nodes or a partition has two
-    /// replicas, which survive no loss. Remedy: Keep three nodes running that are not leaving, and use replication factor 3. Alert:
-    /// MartletTooFewVoters.
+    /// The metadata and the coordinators have fewer than three voters. It is a warning if the cluster has two nodes, if a topic's
+    /// `min.insync.replicas` demands all its replicas, or if a topic has one replica on three or more nodes. Remedy: Keep three nodes
+    /// running that are not leaving, and use replication factor 3 with a minimum of at most 2. Alert: MartletTooFewVoters.
     package static let tooFewVoters = Self("too_few_voters", .degraded, mayStop: .noNode)
     /// A node is stopped, is cut off, or waits for a controller before it accepts clients. Remedy: Start it, or replace it. Alert:
     /// MartletNodeDown.

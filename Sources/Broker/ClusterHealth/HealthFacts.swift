@@ -48,6 +48,10 @@ package struct HealthFacts: Sendable {
         package var isMoving: Bool
         /// The replicas that vote during a reassignment; nil if there is none, or if the release does not report them.
         package var former: [NodeID]?
+        /// The replicas that the topic's writes need, by its `min.insync.replicas`; nil for a majority.
+        package var inSyncMin: Int?
+        /// False if ``leader`` is known to be a replica that only serves reads.
+        package var hasElectedLeader = true
 
         package init(
             topic: String, index: Int32, leader: NodeID?, replicas: [NodeID], missing: [NodeID] = [], isMoving: Bool = false,
@@ -108,8 +112,17 @@ extension HealthFacts.Partition {
         guard !missing.isEmpty else { return .fullyReplicated }
         // The old replicas of a reassignment keep voting until the new ones have caught up.
         guard !isMoving || former != nil else { return .underReplicated }
-        return voters.count { !missing.contains($0) } <= voters.count / 2 ? .withoutMajority : .underReplicated
+        return inSyncCount > voters.count / 2 || mayBeLedAlone && hasElectedLeader ? .underReplicated : .withoutMajority
     }
+
+    /// Whether the failure of any one replica stops the writes with `acks=all`, even if all are in sync.
+    package var needsEveryReplica: Bool { neededCount == voters.count }
+
+    var neededCount: Int { mayBeLedAlone ? 1 : max(voters.count / 2 + 1, min(voters.count, inSyncMin ?? 1)) }
+
+    var inSyncCount: Int { voters.count { !missing.contains($0) } }
+
+    private var mayBeLedAlone: Bool { voters.count == 2 && inSyncMin == 1 }
 
     var voters: [NodeID] { former ?? replicas }
 

@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 
 /// The assessment of a cluster's health. `martlet cluster status`, `drain` and `upgrade`, the doctor, the console and the metrics use it.
 ///
@@ -8,11 +8,15 @@ package struct HealthVerdict: Sendable, Equatable {
     package let problems: [HealthProblem]
     /// Nil if the facts lack the voters.
     package let survival: Survival?
+    /// For each node whose stop would end the writes of a topic with several replicas, the first such topic. No waiting changes that.
+    package let neededNodes: [NodeID: String]
 
     package init(_ facts: HealthFacts) {
         let down = facts.downNodes
         let survivalRules = SurvivalRules(facts, down: down)
-        problems = NodeRules(facts: facts, down: down).problems + ReplicationRules(facts, down: down).problems + survivalRules.problems
+        let replicationRules = ReplicationRules(facts, down: down)
+        problems = NodeRules(facts: facts, down: down).problems + replicationRules.problems + survivalRules.problems
+        neededNodes = replicationRules.neededNodes
         survival = survivalRules.survival
     }
 

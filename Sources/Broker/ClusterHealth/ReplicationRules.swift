@@ -14,7 +14,11 @@ struct ReplicationRules {
     private var lagging: Set<NodeID> = []
     /// Whether a reassignment has running replicas that have not caught up.
     private var isCopying = false
-    private var withTwoReplicas = PartitionList()
+    private var belowMinimum = PartitionList()
+    private var withOneReplica = PartitionList(noun: "topic")
+    private var needingAllReplicas = PartitionList(noun: "topic")
+    /// For each node whose stop would end the writes of a replicated topic, the first such topic.
+    private(set) var neededNodes: [NodeID: String] = [:]
     /// Reassignments, by the node that they wait for.
     private var waitingForNode: [NodeID: PartitionList] = [:]
     /// By leaving node: the partitions that already have a replica on every remaining node.
@@ -27,16 +31,22 @@ struct ReplicationRules {
         let leaving = facts.nodes.filter { $0.state == .leaving }.map(\.id)
         let staying = registered.filter { !leaving.contains($0) }
         unknownNodes = Set(facts.metadataVoters).subtracting(registered)
+        var lastFragileTopic: String?
         for partition in facts.partitions {
             switch partition.condition {
             case .fullyReplicated: break
-            case .underReplicated: underReplicated.add(partition.name)
+            case .underReplicated:
+                underReplicated.add(partition.name)
+                if partition.inSyncMin != nil, partition.inSyncCount < partition.neededCount { belowMinimum.add(partition.name) }
             case .withoutMajority: withoutMajority.add(partition.name)
             case .withoutLeader: withoutLeader.add(partition.name)
             }
             if partition.leader != nil { lagging.formUnion(partition.missing) }
             if partition.isMoving, !partition.missing.allSatisfy(down.contains) { isCopying = true }
-            if facts.isMartlet, partition.voters.count == 2 { withTwoReplicas.add(partition.name) }
+            if facts.isMartlet, partition.needsEveryReplica {
+                noteFragile(partition, isFirstOfTopic: partition.topic != lastFragileTopic)
+                lastFragileTopic = partition.topic
+            }
             for replica in partition.replicas {
                 if !registered.contains(replica) { unknownNodes.insert(replica) }
                 if partition.isMoving, down.contains(replica), partition.former?.contains(replica) != true {
@@ -49,7 +59,18 @@ struct ReplicationRules {
         }
     }
 
-    var problems: [HealthProblem] { unregistered + unavailable + replication + voters + moves }
+    private mutating func noteFragile(_ partition: HealthFacts.Partition, isFirstOfTopic: Bool) {
+        if partition.voters.count > 1 {
+            if isFirstOfTopic { needingAllReplicas.add(partition.topic) }
+            for node in partition.voters where !partition.missing.contains(node) && neededNodes[node] == nil {
+                neededNodes[node] = partition.topic
+            }
+        } else if isFirstOfTopic, partition.replicas.count == 1, facts.nodes.count >= Self.votersMin {
+            withOneReplica.add(partition.topic)
+        }
+    }
+
+    var problems: [HealthProblem] { unregistered + unavailable + minimums + replication + voters + moves }
 
     private var unregistered: [HealthProblem] {
         unknownNodes.sorted().map { node in
@@ -78,6 +99,16 @@ struct ReplicationRules {
         return found.map { HealthProblem($0.kind, culprits: $0.kind == .noMajority ? lagging.sorted() : [], $0.text, remedy: remedy) }
     }
 
+    private var minimums: [HealthProblem] {
+        guard !belowMinimum.isEmpty else { return [] }
+        return [
+            HealthProblem(
+                .underMinISR, culprits: lagging.sorted(),
+                "fewer in-sync replicas than min.insync.replicas for \(belowMinimum): writes with acks=all are rejected",
+                remedy: "start the nodes that are down, or lower `min.insync.replicas` with `martlet topics alter`")
+        ]
+    }
+
     private var replication: [HealthProblem] {
         var groups = underReplicated.isEmpty ? [] : ["\(underReplicated)"]
         if facts.shardsUnderReplicated > 0 { groups.append(counted(facts.shardsUnderReplicated, "coordinator shard")) }
@@ -102,7 +133,7 @@ struct ReplicationRules {
         ]
     }
 
-    /// A single node or a replication factor of 1 is a deliberate choice without redundancy. Two replicas look redundant, but are not.
+    /// A single node is a deliberate choice without redundancy.
     private var voters: [HealthProblem] {
         var problems: [HealthProblem] = []
         let voters = facts.metadataVoters
@@ -120,11 +151,19 @@ struct ReplicationRules {
                         : "add a third node with `martlet cluster add-node`"
                 ).asWarning(if: !canGrow))
         }
-        if !withTwoReplicas.isEmpty {
+        if !withOneReplica.isEmpty {
             problems.append(
                 HealthProblem(
-                    .tooFewVoters, "only 2 replicas for \(withTwoReplicas): a write needs both, so losing either stops writes",
-                    remedy: "raise the replication factor to 3 with `martlet topics reassign`"
+                    .tooFewVoters, "only one replica for \(withOneReplica): losing its node stops reads and writes",
+                    remedy: "raise the replication factor with `martlet topics reassign TOPIC --replication-factor 3`"
+                ).asWarning())
+        }
+        if !needingAllReplicas.isEmpty {
+            problems.append(
+                HealthProblem(
+                    .tooFewVoters, "a write needs all replicas of \(needingAllReplicas): losing one stops writes",
+                    remedy: "raise the replication factor with `martlet topics reassign`, or lower `min.insync.replicas` with "
+                        + "`martlet topics alter`"
                 ).asWarning())
         }
         return problems

@@ -37,8 +37,8 @@ struct SurvivalRules {
         let racks = Dictionary(facts.nodes.compactMap { node in node.rack.flatMap(names.firstIndex).map { (node.id, $0) } }) { first, _ in
             first
         }
-        func tolerance(_ replicas: [NodeID], without missing: [NodeID]) -> FaultTolerance {
-            FaultTolerance(voters: replicas.count, working: replicas.filter { !missing.contains($0) }.map { racks[$0] })
+        func tolerance(_ replicas: [NodeID], needed: Int? = nil, without missing: [NodeID]) -> FaultTolerance {
+            FaultTolerance(voters: replicas.count, needed: needed, working: replicas.filter { !missing.contains($0) }.map { racks[$0] })
         }
         // A node without a rack has a problem of its own.
         let judgesRacks = names.count >= Self.racksMin && facts.nodes.allSatisfy { $0.rack != nil }
@@ -55,7 +55,8 @@ struct SurvivalRules {
         areVotersExposed = isExposed(facts.metadataVoters)
         for partition in facts.partitions {
             let voters = partition.voters
-            let own = tolerance(voters, without: partition.isMoving ? partition.missing + down : partition.missing)
+            let own = tolerance(
+                voters, needed: partition.neededCount, without: partition.isMoving ? partition.missing + down : partition.missing)
             if own.nodes < weakest.nodes { weakest = (own.nodes, partition.name) }
             guard !own.survivesRack else { continue }
             survivesRack = false

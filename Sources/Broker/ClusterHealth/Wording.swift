@@ -19,10 +19,11 @@ func named(_ nodes: [NodeID]) -> String { "node\(nodes.count == 1 ? "" : "s") \(
 package struct PartitionList: Sendable, CustomStringConvertible {
     private static let namedMax = 3
 
+    private let noun: String
     private var names: [String] = []
     private var count = 0
 
-    package init() {}
+    package init(noun: String = "partition") { self.noun = noun }
 
     package var isEmpty: Bool { count == 0 }
 
@@ -33,6 +34,6 @@ package struct PartitionList: Sendable, CustomStringConvertible {
 
     /// `4 partitions (t-0, t-1, t-2 and others)`.
     package var description: String {
-        "\(counted(count, "partition")) (\(names.joined(separator: ", "))\(count > names.count ? " and others" : ""))"
+        "\(counted(count, noun)) (\(names.joined(separator: ", "))\(count > names.count ? " and others" : ""))"
     }
 }

@@ -25,6 +25,7 @@ package final class NodeCore: CoreBody {
     let historyRepair: HistoryRepair
     let salvageCollector: SalvageCollector
     let steering: ReplicaSteering
+    let loneVoters: LoneVoterWatch
     let featureServices = FeatureServices()
 
     package var index: Int { context.index }
@@ -74,6 +75,7 @@ package final class NodeCore: CoreBody {
         steering = ReplicaSteering(
             context, partitions: partitions, movedReplicas: MovedReplicaRemover(context, leftovers: leftovers),
             laggingReplicas: LaggingReplicaAnnouncer(node.sync), at: now)
+        loneVoters = LoneVoterWatch(context, partitions: partitions)
 
         // Turns and metadata changes reach the services in this order.
         services = CoreServiceList([
@@ -90,6 +92,7 @@ package final class NodeCore: CoreBody {
             coordinators,
             connectionLimits,
             TopicConfigUpdater(context, features: features),
+            loneVoters,
 
             replicationStep,
 

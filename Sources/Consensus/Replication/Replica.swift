@@ -61,6 +61,8 @@ public final class Replica {
     var awaitsInstalled = false
     /// The journal write that carries that mark.
     var installedToken: PersistToken?
+    /// The responses that wait for more copies of their entries. The limits on unanswered requests bound them.
+    var copyWaits: [CopyWait] = []
 
     /// The log bytes that ``EntryMemory`` has counted for this group.
     var countedLogBytes = 0
@@ -231,6 +233,7 @@ public final class Replica {
         let pending = reads.sorted { $0.key < $1.key }
         reads = [:]
         for (_, done) in pending { done(false) }
+        for wait in exchange(&copyWaits, with: []) { wait.done(.leadershipLost) }
     }
 
     func finishRead(_ result: ReadResult) {

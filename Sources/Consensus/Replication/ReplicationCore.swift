@@ -242,7 +242,10 @@ public final class ReplicationCore {
 
     /// Does the work in the group's `Ready`: sends, journals, applies, and reports a change of role.
     func process(_ replica: Replica, at now: Instant) {
-        defer { entryMemory.count(replica) }
+        defer {
+            if !replica.copyWaits.isEmpty { replica.settleCopyWaits() }
+            entryMemory.count(replica)
+        }
         adaptToSickDisk(replica)
         let before = replica.raft.look()
         guard before.hasReady else {

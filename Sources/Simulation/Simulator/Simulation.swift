@@ -74,6 +74,8 @@ package struct Simulation: Sendable {
             // Small send windows.
             if seed > 100, seed % 31 < 8, mutant == nil { profile.limits.peers.socketBytesMax = 1000 }
             if seed >= Self.firstDistantSeed, seed % 20 < 10, mutant == nil, nodes ?? 3 >= 3 { Distance.adjust(&profile, seed: seed) }
+            // No other choice depends on the remainder of 37, so this one meets all of them.
+            if seed > 100, seed % 37 < 24, mutant == nil { ReplicationWorkload.adjust(&profile) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }

@@ -17,7 +17,11 @@ extension MetadataImage {
         case .registerSecurity(let node, let settings):
             replayRegistration(of: settings, on: node)
             aclsVersion = version
-        case .raiseFeatureLevel(let level): featureLevel = max(featureLevel, level)
+        case .raiseFeatureLevel(let level):
+            if featureLevel < .loneVoters, level >= .loneVoters {
+                loneVoters = LoneVoters(firstPartition: nextGroup, firstKnown: nextGroup)
+            }
+            featureLevel = max(featureLevel, level)
         case .unregisterNode(let id):
             // The node's settings stay, because `node.state=leaving` prevents it from registering again.
             nodes[id] = nil
@@ -67,7 +71,11 @@ extension MetadataImage {
         case .setToken(let id, let token): tokens[id] = token
         case .mirror(let change): change.replay(on: &self)
         case .placement(let change): placement.replay(change)
-        case .noteUncleanElection: hasHadUncleanElection = true
+        case .noteUncleanElection:
+            hasHadUncleanElection = true
+            if featureLevel >= .loneVoters { loneVoters.replayUncleanElection(next: nextGroup) }
+        case .grantLoneVoters(let grants):
+            for (group, grant) in grants { loneVoters.grants[group] = grant }
         case .allocateProducerIDs(_, let next): nextProducerID = max(nextProducerID, next)
         }
     }
@@ -101,6 +109,8 @@ extension MetadataImage {
         firstReplicas[partition.group] = nil
         moves[partition.group] = nil
         placement.manual[partition.group] = nil
+        placement.growing.remove(partition.group)
+        loneVoters.grants[partition.group] = nil
         placement.replayMove(of: partition, to: [])
     }
 

@@ -45,6 +45,7 @@ package struct MetadataImage: Sendable {
     /// The partitions with a reassignment in progress, and their replicas before it.
     package internal(set) var moves = TreeDictionary<RaftGroupID, [NodeID]>()
     package internal(set) var placement = PlacementState()
+    package internal(set) var loneVoters = LoneVoters()
     /// The placement of the group coordinator's shards; nil until the controller has placed them.
     package internal(set) var shards: ShardPlacement?
     /// The placement of the transaction coordinator's shards; nil below `FeatureLevel.transactions`.

@@ -1,4 +1,4 @@
-/// Which failures a Raft group survives with a majority.
+/// Which failures a Raft group survives with the replicas that a write needs.
 package struct FaultTolerance: Sendable, Equatable {
     /// Any nodes, up to this number. Negative if the group has already lost its majority.
     package let nodes: Int
@@ -7,9 +7,10 @@ package struct FaultTolerance: Sendable, Equatable {
 
     /// - Parameters:
     ///   - voters: the size of the group.
+    ///   - needed: the replicas that a write needs; nil for a majority.
     ///   - racks: the rack of each voter that is working.
-    package init<Rack: Equatable>(voters: Int, working racks: [Rack?]) {
-        nodes = racks.count - (voters / 2 + 1)
+    package init<Rack: Equatable>(voters: Int, needed: Int? = nil, working racks: [Rack?]) {
+        nodes = racks.count - (needed ?? voters / 2 + 1)
         var unknown = 0
         var largest = 0
         for rack in racks {

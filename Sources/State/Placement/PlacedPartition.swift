@@ -13,6 +13,8 @@ package struct PlacedPartition: Sendable {
     package var home: [NodeID]?
     /// Nil if any node may count as older than the partition.
     package var group: RaftGroupID?
+    /// The replica that may lead without the other of two.
+    package var loneVoter: NodeID?
 
     package init(
         _ replicas: [NodeID], former: [NodeID]? = nil, bytes: Int64 = 0, manual: ManualPlacement? = nil, home: [NodeID]? = nil,

@@ -19,6 +19,7 @@ package enum MoveReason: Sendable, Comparable {
     case deadNode(NodeID)
     case leavingNode(NodeID)
     case returnedNode(NodeID)
+    case defaultFactor
     case rackMajority(String)
     case fillingDisk(NodeID)
     case replicas
@@ -30,6 +31,7 @@ package enum MoveReason: Sendable, Comparable {
         case .deadNode(let node): "node \(node) is dead"
         case .leavingNode(let node): "node \(node) is being decommissioned"
         case .returnedNode(let node): "node \(node) has returned"
+        case .defaultFactor: "the default replication factor has grown with the cluster"
         case .rackMajority(let rack): "rack \(rack) holds too many of its replicas"
         case .fillingDisk(let node): "the disk of node \(node) is filling"
         case .replicas: "spreads the topic's replicas"

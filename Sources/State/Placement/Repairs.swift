@@ -33,7 +33,8 @@ struct Repairs {
     {
         let partition = assignment.partitions[assignment.partitionOfSlot[slot]]
         // A decommission does not ask: after a recovery, a partition has a leader although most of its replicas are lost.
-        if node.fate == .dead, !hasMajority(partition.replicas), partition.former.map(hasMajority) != true { return .noMajority }
+        let electorates = [partition.replicas, partition.former, partition.loneVoter.map { [$0] }].compactMap { $0 }
+        if node.fate == .dead, !electorates.contains(where: hasMajority) { return .noMajority }
         func mates(_ candidate: NodeIndex) -> Int { assignment.rackMates(of: candidate, in: slot) }
         guard let ideal = idealNode(for: slot, in: assignment, includingDead: node.fate != .dead) else { return .noOtherNode }
         let matesMax = node.fate == .leaves(acceptsFewerRacks: false) ? max(mates(ideal), mates(assignment.nodeOfSlot[slot])) : .max

@@ -34,9 +34,11 @@ struct HealthVerdictTests {
         return verdict.problems.map { "\($0.kind) \($0.severity)" + ($0.node.map { " \($0)" } ?? "") }
     }
 
-    @Test func aSingleNodeAndAReplicationFactorOfOneAreAsConfigured() {
+    @Test func aReplicationFactorOfOneIsNamedOnThreeNodes() {
         #expect(verdict(nodes: 1) { $0.partitions = [partition([1])] }.isWell)
-        #expect(verdict { $0.partitions = [partition([1]), partition([1, 2, 3])] }.isWell)
+        let single = verdict { $0.partitions = [partition([1]), partition([2]), partition([1, 2, 3])] }
+        #expect(
+            summary(single) == ["too_few_voters warning"] && single.problems[0].text.contains("1 topic (t)") && single.neededNodes.isEmpty)
         #expect(verdict(nodes: 5) { $0.partitions = [partition([1, 2, 3, 4])] }.isWell)
     }
 
@@ -74,6 +76,21 @@ struct HealthVerdictTests {
         #expect(summary(verdict(nodes: 2) { $0.metadataVoters = ids([1]) }) == ["too_few_voters warning"])
         #expect(summary(verdict { $0.partitions = [partition([1, 2])] }) == ["too_few_voters warning"])
         #expect(verdict { ($0.partitions, $0.isMartlet) = ([partition([1, 2])], false) }.isWell)
+    }
+
+    @Test func theMinimumOfInSyncReplicasDecidesWhatAPartitionSurvives() {
+        func judge(_ replicas: [Int32], minimum: Int?, missing: [Int32] = [], isElected: Bool = true) -> HealthVerdict {
+            var described = partition(replicas, missing: missing)
+            described.inSyncMin = minimum
+            described.hasElectedLeader = isElected
+            return verdict { $0.partitions = [described] }
+        }
+        #expect(judge([1, 2], minimum: 1).isWell && judge([1, 2], minimum: 1).survival?.nodes == 1)
+        #expect(summary(judge([1, 2], minimum: 1, missing: [2])) == ["under_replicated degraded"])
+        #expect(summary(judge([1, 2], minimum: 1, missing: [2], isElected: false)) == ["no_majority unavailable"])
+        #expect(judge([1, 2], minimum: nil).neededNodes == [NodeID(1): "t", NodeID(2): "t"])
+        #expect(judge([1, 2, 3], minimum: 3).neededNodes.count == 3 && judge([1, 2, 3], minimum: 3).survival?.nodes == 0)
+        #expect(summary(judge([1, 2, 3], minimum: 3, missing: [3])).first == "under_min_isr unavailable")
     }
 
     @Test func missingLeadersAndReplicasAreReported() {

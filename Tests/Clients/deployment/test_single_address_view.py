@@ -67,8 +67,12 @@ def test_commands_are_accurate_or_require_a_direct_listener(new_cluster: Callabl
     def status(bootstrap: str = address) -> dict:
         return json.loads(node.martlet("cluster", "status", "--output", "json", bootstrap=bootstrap, status=None))
 
-    node.martlet("topics", "create", "narrow", "--partitions", "3", "--replication-factor", "1", bootstrap=address)
-    until("all is well", lambda: status()["isWell"])
+    # A client that counts the brokers at this address finds one.
+    node.martlet("topics", "create", "counted", "--partitions", "1", "--replication-factor", "1", bootstrap=address)
+    assert len(cluster.partitions("counted")[0]["replicas"]) == 3
+    node.martlet("topics", "delete", "counted")
+    node.martlet("topics", "create", "narrow", "--partitions", "3", "--replication-factor", "1")
+    until("only the topic is a problem", lambda: [each["kind"] for each in status()["problems"]] == ["too_few_voters"])
     until("the real controller is shown", lambda: status().get("controller") == status(node.address).get("controller", "none"))
     assert [(each["id"], each["replicas"], "leads" in each) for each in status()["nodes"]] == [(number, 1, False) for number in (1, 2, 3)]
     for words in ("drain 2", "transfer --to 2 --topic narrow", "configure --node 2 max.connections=5000", "remove-node 3"):

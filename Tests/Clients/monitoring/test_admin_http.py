@@ -206,8 +206,8 @@ def test_the_other_nodes_are_seen_to_go_and_come(new_cluster):
         assert time.monotonic() < end + DEADLINE, Metrics(first).text
         time.sleep(0.1)
 
-    # Partitions with two replicas lose their leaders with one node. A load balancer must keep the other nodes.
-    first.martlet("topics", "create", "pairs", "--partitions", "6", "--replication-factor", "2")
+    # Partitions that need both replicas lose their leaders with one node. A load balancer must keep the other nodes.
+    first.martlet("topics", "create", "pairs", "--partitions", "6", "--replication-factor", "2", "--config", "min.insync.replicas=2")
     cluster.wait_healthy()
     victim.kill()
     until("the node is not ready", lambda: "have no leader" in ask(first, "/ready")[1])

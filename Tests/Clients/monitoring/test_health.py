@@ -104,7 +104,7 @@ def test_operator_actions_and_failures_show_in_every_view(new_cluster: Callable[
     first, second, third = nodes
     change(first, "topics", "create", "t", "--partitions", "1", "--replication-factor", "3")
     change(first, "topics", "create", "single", "--partitions", "1", "--replication-factor", "1")
-    all_show(nodes)
+    all_show(nodes, ("too_few_voters", None))
     version = subprocess.run([binary(), "--version"], capture_output=True, text=True, timeout=20).stdout.split()[0]
     wait_for([version] * 3, lambda: [node.get("release") for node in status(first)["nodes"]], "the releases")
     change(first, "topics", "delete", "single")
@@ -143,7 +143,7 @@ def test_two_nodes_are_too_few_voters(new_cluster: Callable[..., Cluster]) -> No
     all_show(cluster.nodes, ("too_few_voters", None))
     cluster.add()
     all_show(cluster.nodes)
-    change(cluster.nodes[0], "topics", "create", "pair", "--replication-factor", "2")
+    change(cluster.nodes[0], "topics", "create", "pair", "--replication-factor", "2", "--config", "min.insync.replicas=2")
     all_show(cluster.nodes, ("too_few_voters", None))
 
 

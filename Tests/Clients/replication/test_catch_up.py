@@ -82,5 +82,4 @@ def test_a_replica_that_keeps_falling_behind_is_reported_until_its_throttle_is_d
     said = node.martlet("cluster", "status", status=None)
     assert f"{TOPIC}-0" in said and "leader.replication.throttled.rate" in said
     admin.change_node_settings(source, {}, ["leader.replication.throttled.rate"])
-    # Two replicas are a warning of their own.
-    while_writing("the problem ends", lambda: len(in_sync(cluster)) == 2 and {kind for kind, _ in problems(node)} == {"too_few_voters"})
+    while_writing("the problem ends", lambda: len(in_sync(cluster)) == 2 and not problems(node))

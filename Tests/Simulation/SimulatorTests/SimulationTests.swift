@@ -47,6 +47,8 @@ import Testing
             .offsetsTopicCompared,
             // The same holds for streams groups and `StreamsSimulationTests`.
             .streamsTaskMoved,
+            // Only later seeds vary the replication settings. `ReplicationSettingsTests` reaches these.
+            .acknowledgedByLoneVoter, .leftOutReplicaReturned, .acknowledgedAboveMajority,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]
         // Only five run the consumer protocol. `ConsumerProtocolSimulationTests` reaches its marks.

@@ -82,6 +82,20 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
         }
     }
 
+    private func inSyncMinimums(_ image: MetadataImage) -> [DescribeClusterResponse.InSyncMinimum] {
+        let settings = cluster.settings
+        let minimums = image.topics.values.compactMap { topic -> DescribeClusterResponse.InSyncMinimum? in
+            guard let count = InSyncRule(of: topic, in: image, settings).exception(for: topic, in: image) else { return nil }
+            let partitions = topic.partitions
+            return .with {
+                $0.topic = topic.name
+                $0.replicas = Int32(clamping: count)
+                $0.leaderless = partitions.indices.filter { liveCluster.leader(of: partitions[$0].group) == nil }.map { Int32($0) }
+            }
+        }
+        return minimums.sorted { $0.topic < $1.topic }
+    }
+
     /// The facts of the health verdict that a Metadata response does not contain.
     private func describeHealth(_ image: MetadataImage, in response: inout DescribeClusterResponse) {
         let diskRoom = health.diskRoomBytes
@@ -125,6 +139,7 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
         response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
         response.balanceMode = BalanceMode(cluster.settings, in: image).rawValue
         response.shardsWithoutLeader = Int32(clamping: health.leaderlessShards(image))
+        response.inSyncMinimums = inSyncMinimums(image)
         let sync = liveCluster.sync
         var left = image.moves.isEmpty ? 0 : Self.movesMax
         for name in left > 0 ? image.topicNamesInOrder : [] {

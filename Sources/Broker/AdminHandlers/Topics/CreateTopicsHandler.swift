@@ -111,6 +111,10 @@ struct CreateTopicsHandler: RequestHandler {
         if creation.replicationFactor == ClusterState.singleAddressIDs.count, cluster.mayListSpareBrokers(for: request) {
             creation.replicationFactor = min(creation.replicationFactor, Int16(clamping: cluster.metadata.nodes.count))
         }
+        // Such a client sees one broker, however many nodes there are.
+        if creation.replicationFactor == 1, creation.assignments.isEmpty, localNode.isSingleAddress(request.context.listener) {
+            creation.replicationFactor = -1
+        }
         let assignments = creation.assignments
         guard !assignments.isEmpty, creation.partitions == -1, creation.replicationFactor == -1,
             assignments.allSatisfy({ cluster.meansWholeCluster($0.replicas, in: request) }),

@@ -29,7 +29,7 @@ struct PartitionPlans {
         // This node needs the outcome to retry, even if the client expects no response.
         var message = original
         if original.acks == 0 {
-            message.acks = -1
+            message.acks = 1
             message.timeoutMs = Self.unacknowledgedTimeoutMilliseconds
         }
         var plan = RequestPlan<ProduceRequest, ProduceResponse.PartitionProduceResponse>.byPartition(

@@ -91,19 +91,24 @@ package final class NodeHealth: Sendable {
         facts.partitions.reserveCapacity(image.partitionCount)
         let sync = liveCluster.sync
         let excluded = image.nodesServingNoClient
+        let settings = localNode.settings(in: image)
         for name in image.topicNamesInOrder {
-            let partitions = image.topics[name]?.partitions ?? []
+            guard let topic = image.topics[name] else { continue }
+            let partitions = topic.partitions
+            let inSyncMin = InSyncRule(of: topic, in: image, settings).exception(for: topic, in: image)
             for (index, known) in liveCluster.leaders(of: partitions.lazy.map(\.group)).enumerated() {
                 let partition = partitions[index]
                 let leader = (known ?? liveCluster.standIn(for: partition, in: image, presence))?.node
                 let members = ReplicaSet(partition.group, target: partition.replicas, ledBy: leader, in: image, sync)
                 let isMoving = image.moves[partition.group] != nil
-                facts.partitions.append(
-                    .init(
-                        topic: name, index: Int32(index), leader: leader.flatMap { excluded.contains($0) ? nil : $0 },
-                        replicas: members.replicas,
-                        missing: members.replicas.filter { !presence.isServing($0) || members.outOfSync.contains($0) },
-                        isMoving: isMoving, former: isMoving ? members.voters : nil))
+                var described = HealthFacts.Partition(
+                    topic: name, index: Int32(index), leader: leader.flatMap { excluded.contains($0) ? nil : $0 },
+                    replicas: members.replicas,
+                    missing: members.replicas.filter { !presence.isServing($0) || members.outOfSync.contains($0) },
+                    isMoving: isMoving, former: isMoving ? members.voters : nil)
+                described.inSyncMin = inSyncMin
+                described.hasElectedLeader = known != nil
+                facts.partitions.append(described)
             }
         }
         return facts

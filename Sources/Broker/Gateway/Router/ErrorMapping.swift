@@ -22,6 +22,8 @@ extension ErrorCode {
             // Every producer retries NOT_ENOUGH_REPLICAS. THROTTLING_QUOTA_EXCEEDED would be more precise, but old producers treat it as
             // fatal. Consumers treat both as fatal, so they get a code that makes them look up the leader again.
             case .overloaded, .notReady, .noMajority, .earlierBatchAwaited: api == .produce ? .notEnoughReplicas : .notLeaderOrFollower
+            case .tooFewInSync: .notEnoughReplicas
+            case .tooFewCopies: .notEnoughReplicasAfterAppend
             case .endUnknown, .notHereYet: .offsetNotAvailable
             // Consumers retry after this code.
             case .diskFull, .corrupt, .archiveUnavailable: .kafkaStorageError

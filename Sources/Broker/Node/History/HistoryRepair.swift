@@ -46,7 +46,7 @@ final class HistoryRepair: CoreService {
         if context.isHome, handled.metadata != losses { checkMetadata(after: losses) }
         if let poll {
             guard poll.isComplete || now >= poll.deadline else { return poll.deadline }
-            let others = poll.finish(quarantine)
+            let others = poll.finish(quarantine, context.hasCaughtUp && handled.opened == losses ? context.gateway.metadata : nil)
             if poll.groups.contains(.metadata) { isMetadataGone = isGone(others[.metadata] ?? []) }
             self.poll = nil
             if history.recoversAlone { recover(poll.groups) }

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import Gateway
 import PeerCalls
@@ -36,13 +37,15 @@ struct QuarantinePoll {
     var isComplete: Bool { responses.byNode.withLock { $0.count } == cancellations.count }
 
     /// Stops waiting, and passes what has arrived to the quarantine.
+    /// - Parameter image: nil while the node's metadata may be outdated.
     /// - Returns: what the other nodes have of each group.
-    func finish(_ quarantine: Quarantine) -> [RaftGroupID: [ReplicaHistory]] {
+    func finish(_ quarantine: Quarantine, _ image: MetadataImage?) -> [RaftGroupID: [ReplicaHistory]] {
         for cancel in cancellations { cancel() }
         let received = responses.byNode.withLock { $0 }.filter { $0.histories != nil }
         let histories = Dictionary(grouping: received.flatMap { $0.histories ?? [] }, by: \.group)
         let responded = Set(received.map(\.node))
-        for group in groups { quarantine.decide(group, others: histories[group] ?? [], responded: responded) }
+        let grants = image.map { image in { (group: RaftGroupID) in image.loneVoters[group] } }
+        for group in groups { quarantine.decide(group, others: histories[group] ?? [], responded: responded, grants: grants) }
         return histories
     }
 }

@@ -30,6 +30,8 @@ package final class InSyncCheck: Sendable {
     private struct State {
         /// Nil when all replicas have caught up.
         var progress: CatchUpProgress?
+        /// The replicas that the node had when its metadata caught up. A later one has missed nothing, and its leader reports it if it lags.
+        var inherited: Set<RaftGroupID>?
         var polledAt: Instant?
         var awaited: Set<NodeID> = []
         var cancellations: [@Sendable () -> Void] = []
@@ -86,7 +88,10 @@ package final class InSyncCheck: Sendable {
     private func catchUpObstacle(_ assignments: [Assignment], _ presence: Presence, at now: Instant, spacing: Duration) -> String? {
         guard let caughtUp = state.withLock({ $0.progress?.caughtUp }) else { return nil }
         guard node.hasCaughtUp else { return "this node has not reached a majority of the metadata quorum since it started" }
-        let pending = assignments.filter { $0.replicas.contains(node.configuration.id) && !caughtUp.contains($0.group) }
+        let own = assignments.filter { $0.replicas.contains(node.configuration.id) }
+        let inherited = state.withLock { $0.inherited } ?? Set(own.map(\.group))
+        let pending = own.filter { inherited.contains($0.group) && !caughtUp.contains($0.group) }
+        state.withLock { $0.inherited = pending.isEmpty ? nil : inherited }
         if pending.isEmpty { state.withLock { $0.progress = nil } } else { poll(pending, at: now, spacing: spacing) }
         // A Raft group that waits for other nodes must not keep this one out of service. Those nodes fail their own checks.
         // Nor must one whose replicas are offline for a common cause, because every node would fail.

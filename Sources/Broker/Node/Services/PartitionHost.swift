@@ -24,7 +24,7 @@ final class PartitionHost: CoreService {
     private let sections: [any FeatureSection.Type]
     private let openSegments: OpenSegments
     /// The settings of the topic whose partition was opened last. Resolving them takes longer than opening an empty partition.
-    private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings)?
+    private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings, inSyncRule: InSyncRule)?
     /// The missing partitions whose earlier files have been removed.
     private var cleared: Set<RaftGroupID> = []
     /// This core has been told of the creation of the partitions below this one. The node's metadata may already have more.
@@ -187,11 +187,13 @@ final class PartitionHost: CoreService {
         cleared.remove(group)
         let directory = Self.directory(of: group)
         let journaled = opener.unopened.take(group)
-        var settings = settings(of: topic, in: image)
+        let shared = sharedSettings(of: topic, in: image)
+        var settings = shared.settings
         // The Raft groups of a topic are numbered in the order of its partitions, unless a mirror has replaced one.
         let ordered = topic.partitions.partitioningIndex { $0.group >= group }
         let isInOrder = topic.partitions.dropFirst(ordered).first?.group == group
         settings.index = Int32(isInOrder ? ordered : topic.partitions.firstIndex { $0.group == group } ?? ordered)
+        settings.adopt(shared.inSyncRule, for: image.partition(topic.name, settings.index) ?? record, in: image)
         guard let (opened, tables) = try openLog(of: record, settings, journaled) else { return }
         var configuration = Configuration(voters: image.firstVoters(of: record))
         var partitionImage = PartitionImage()
@@ -277,11 +279,12 @@ final class PartitionHost: CoreService {
         }
     }
 
-    private func settings(of topic: TopicRecord, in image: MetadataImage) -> PartitionSettings {
-        if let last = lastSettings, last.topic == topic.id, last.version == image.version { return last.settings }
+    private func sharedSettings(of topic: TopicRecord, in image: MetadataImage) -> (settings: PartitionSettings, inSyncRule: InSyncRule) {
+        if let last = lastSettings, last.topic == topic.id, last.version == image.version { return (last.settings, last.inSyncRule) }
         let settings = PartitionSettings(of: topic, in: image, on: context)
-        lastSettings = (topic.id, image.version, settings)
-        return settings
+        let inSyncRule = InSyncRule(of: topic, in: image, context.configuration.brokerSettings(in: image))
+        lastSettings = (topic.id, image.version, settings, inSyncRule)
+        return (settings, inSyncRule)
     }
 
     private func logConfiguration(_ settings: PartitionSettings) -> LogConfiguration {

@@ -123,6 +123,8 @@ public struct NodeAccount: Hashable, Sendable {
     package var moveTargets: [TopicPartition: MoveTarget] = [:]
     /// The setting `auto.balance.mode` that applies on this node; nil for releases up to 0.7.0.
     package var balanceMode: String?
+    /// Empty for releases up to 0.8.0.
+    package var inSyncMinimums = InSyncMinimums()
     /// The nodes that get no new replicas.
     package var cordonedNodes: Set<Int32> = []
     /// How the registered security settings of each node differ from the cluster's.
@@ -190,6 +192,7 @@ extension KafkaConnection {
                 account.moveTargets[TopicPartition(move.topic, index)] = .init(replicas: target.nodes, reason: target.reason)
             }
         }
+        account.inSyncMinimums = InSyncMinimums(response)
         account.balanceMode = response.balanceMode.isEmpty ? nil : response.balanceMode
         return account
     }

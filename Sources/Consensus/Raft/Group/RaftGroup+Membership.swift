@@ -6,6 +6,8 @@ import NIOCore
 /// Changing one voter takes one entry. A larger change goes through a joint configuration (Raft §6), which the leader completes
 /// automatically. A configuration takes effect as soon as it is in the log. A leader starts a change only after it has committed an entry
 /// of its own term, and only if the current configuration is committed and not joint.
+///
+/// Two voters always change through a joint configuration, so neither can miss the change. ``partner`` relies on that.
 extension RaftGroup {
     /// Proposes a new set of members. Learners do not affect the quorum, so add a new member as a learner, and promote it when its
     /// ``ReplicaStatus/match`` is close to the end of the log.
@@ -20,7 +22,7 @@ extension RaftGroup {
         guard !wanted.voters.isEmpty, wanted != current, wanted.members.count + current.members.count <= Configuration.membersMax else {
             throw .invalid
         }
-        let isSimple = current.voterDifference(to: wanted) <= 1
+        let isSimple = current.voterDifference(to: wanted) <= (current.voters.count == 2 ? 0 : 1)
         let first = isSimple ? wanted : Configuration(voters: wanted.voters, outgoing: current.voters, learners: wanted.learners)
         let index = appendConfiguration(first)
         leaderState.cancellableChange = index

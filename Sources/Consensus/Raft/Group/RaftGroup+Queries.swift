@@ -68,6 +68,13 @@ extension RaftGroup {
         return matched
     }
 
+    /// On how many voters this leader knows the entry to be durable.
+    public func copies(of index: LogIndex) -> Int {
+        let configuration = membership.current
+        let own = durableIndex >= index && configuration.isVoter(id) ? 1 : 0
+        return own + leaderState.progress.count { $0.match >= index && configuration.isVoter($0.id) }
+    }
+
     /// The index through which to compact so that at most `count` applied entries remain, with at most `bytesMax` bytes.
     public func cut(keepingApplied count: Int, bytesMax: Int) -> LogIndex {
         let floor = LogIndex(applied.rawValue - min(applied.rawValue, UInt64(count)))

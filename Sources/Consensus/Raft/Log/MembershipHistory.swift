@@ -16,6 +16,13 @@ struct MembershipHistory: Sendable {
 
     func configuration(at index: LogIndex) -> Configuration { later.last { $0.index <= index }?.configuration ?? base }
 
+    /// Whether the configuration at `index` is not joint, and all later ones differ from it only in their learners.
+    func keepsVoters(after index: LogIndex) -> Bool {
+        let first = configuration(at: index)
+        return !first.isJoint
+            && later.allSatisfy { $0.index <= index || !$0.configuration.isJoint && $0.configuration.voters == first.voters }
+    }
+
     /// The index of the entry that removed a member from the group after it had last been a voter. Nil if the log has no such entry.
     func removal(ofFormerVoter member: VoterID) -> LogIndex? {
         guard !later.isEmpty else { return nil }

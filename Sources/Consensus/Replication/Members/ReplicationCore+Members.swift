@@ -48,7 +48,9 @@ extension ReplicationCore {
         } else if newcomers.allSatisfy({
             replica.raft.replica($0).map(replica.isUpToDate) == true && hasHeardThatItBelongs($0, in: replica)
         }),
-            areMostHere(goal.voters, renewed: renewed), !dropsRepairSource(goal.voters, of: replica)
+            areMostHere(goal.voters, renewed: renewed), !dropsRepairSource(goal.voters, of: replica),
+            // Every commit would wait for such a voter, and it would be left out again.
+            goal.voters.count != 2 || !newcomers.contains(where: { cannotStore(on: $0.node) })
         {
             change(replica, voters: goal.voters, learners: goal.learners)
         }

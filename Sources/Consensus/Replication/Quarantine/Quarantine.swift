@@ -122,9 +122,16 @@ public final class Quarantine {
         return entry.floor.map { entry.replica.leader == nil && !entry.replica.raft.last.isAtLeastAsUpToDate(as: $0) } ?? true
     }
 
-    public func decide(_ group: RaftGroupID, others: [ReplicaHistory], responded: Set<NodeID>) {
+    /// - Parameter grants: nil while the node's metadata may be outdated. A partition with two replicas gets no verdict until then.
+    public func decide(
+        _ group: RaftGroupID, others: [ReplicaHistory], responded: Set<NodeID>, grants: ((RaftGroupID) -> LoneVoterGrant?)?
+    ) {
         guard needsVerdict(group), var entry = entries[group], let own = history(of: group) else { return }
-        entry.verdict = QuarantineVerdict(own: own, others: others, responded: responded, formerLast: entry.formerLast)
+        let joining = group.isPartition && own.voters == [own.member] ? entry.replica.configuration.learners : []
+        let mayHaveGrant = group.isPartition && (!joining.isEmpty || ([own] + others).contains { $0.voters.count == 2 })
+        guard grants != nil || !mayHaveGrant else { return }
+        entry.verdict = QuarantineVerdict(
+            own: own, others: others, responded: responded, formerLast: entry.formerLast, grant: grants?(group), joining: joining)
         if case .rejoin(let floor, let term) = entry.verdict {
             if entry.floor == nil { entry.replica.raft.abstain(in: term) }
             entry.floor = floor

@@ -54,20 +54,27 @@ public enum QuarantineVerdict: Equatable, Sendable {
     /// - Parameters:
     ///   - responded: the other nodes that responded, with or without a replica.
     ///   - formerLast: where the replica's log ended before the loss, if that is known.
-    public init(own: ReplicaHistory, others: [ReplicaHistory], responded: Set<NodeID>, formerLast: LogPosition? = nil) {
+    ///   - grant: the newest for this group. Its voter may have committed alone, although no remaining log shows that.
+    ///   - joining: the learners of a partition whose only voter is this replica. A lost entry may have promoted one of them.
+    public init(
+        own: ReplicaHistory, others: [ReplicaHistory], responded: Set<NodeID>, formerLast: LogPosition? = nil,
+        grant: LoneVoterGrant? = nil, joining: [VoterID] = []
+    ) {
         let all = [own] + others
         func newest(_ reports: [ReplicaHistory]) -> ReplicaHistory { reports.max { !$0.last.isAtLeastAsUpToDate(as: $1.last) } ?? own }
         // A learner cannot be elected, so no candidate might ever reach its uncommitted entries.
         let voting = Set(all.flatMap { $0.voters + $0.outgoing })
         let floor = newest(all.filter { voting.contains($0.member) || $0.voters.isEmpty }).last
         let members = newest(all.filter { !$0.voters.isEmpty })
+        var electorates = [members.voters, members.outgoing]
+        if let grant, members.voters.count <= 2, members.last.term < grant.term { electorates.append([grant.voter]) }
         // A voter without a report counts as having lost everything.
         func hasMajority(with loss: HistoryLoss) -> Bool {
-            [members.voters, members.outgoing].contains { voters in
+            electorates.contains { voters in
                 voters.count { voter in (all.first { $0.member == voter }?.loss ?? .proven) >= loss } > voters.count / 2
             }
         }
-        let absent = Set((members.voters + members.outgoing).map(\.node)).subtracting(responded).subtracting([own.member.node]).sorted()
+        let absent = Set((electorates + [joining]).joined().map(\.node)).subtracting(responded).subtracting([own.member.node]).sorted()
         let isComplete = !hasMajority(with: .suspected) || formerLast.map(floor.isAtLeastAsUpToDate) == true
         if !isComplete, !absent.isEmpty {
             self = .wait(for: absent)

@@ -185,7 +185,9 @@ final class OffsetsTopicWriter {
             return abandonRound(because: "its records cannot be encoded: \(error)")
         }
         let count = builder.recordCount
-        let batch = AppendBatch(bytes: bytes, recordCount: count, maxTimestamp: time, currentLeaderEpoch: leaderEpoch)
+        var batch = AppendBatch(bytes: bytes, recordCount: count, maxTimestamp: time, currentLeaderEpoch: leaderEpoch)
+        // The coordinators have the originals, and nobody waits for this write.
+        batch.awaitsCopies = false
         context.engine.append(batch, to: partition) { [weak self] result in
             guard let self else { return }
             // Only the end of the leadership leaves the outcome unknown, and the next writer reads the partition.

@@ -145,8 +145,8 @@ final class RegistryWriter {
 
     private static func response(to request: RegistryRequest, after error: StorageError) -> RegistryResponse? {
         switch error {
-        case .notLeader, .fencedLeaderEpoch, .unknownLeaderEpoch, .noMajority, .overloaded, .notReady: nil
-        case .outcomeUnknown: request.isRepeatable ? nil : .outcomeUnknown
+        case .notLeader, .fencedLeaderEpoch, .unknownLeaderEpoch, .noMajority, .overloaded, .notReady, .tooFewInSync: nil
+        case .outcomeUnknown, .tooFewCopies: request.isRepeatable ? nil : .outcomeUnknown
         case .diskFull: RegistryResponse(.store, "The disk of the registry's leader is full")
         default: RegistryResponse(.store, "The registry's topic cannot be written: \(error.cause)")
         }

@@ -22,6 +22,8 @@ package struct ClusterLayout: Sendable {
         package var replicas: [Int32]
         var hasLeader = true
         package var move: Move?
+        /// Whether its leader needs no other replica.
+        var mayBeLedAlone = false
 
         /// The replicas before the reassignment in progress, which a cancellation restores.
         package var formerReplicas: [Int32] {
@@ -57,7 +59,7 @@ package struct ClusterLayout: Sendable {
         }
         let present = partition.formerReplicas
         // Without a majority, one replica serves reads and is reported as the leader. Which replicas vote is unknown during a reassignment.
-        guard partition.hasLeader, partition.move != nil || hasMajority(present) else {
+        guard partition.hasLeader, partition.move != nil || partition.mayBeLedAlone || hasMajority(present) else {
             return "\(partition.place) has no leader that could copy it (its replicas are on nodes \(present.abridged))"
         }
         return hasMajority(target) ? nil : "most of the nodes \(target.abridged) are down, so \(partition.place) cannot move to them"

@@ -51,9 +51,11 @@ extension KafkaClient {
         try view.requireDirectListener()
         var moves = earlier.merging(try await reassignments()) { _, later in later }
         var nodes = Dictionary(view.brokers.map { ($0.id, ClusterLayout.Node(rack: $0.rack)) }) { first, _ in first }
+        var minimums = InSyncMinimums()
         if try await version(of: DescribeClusterRequest.self, at: .controller) ?? 0 >= 2 {
             let response = try await send(DescribeClusterRequest.with { $0.includeFencedBrokers = true }, to: .controller)
             let status = try await DescribeNode().send(with: self, to: .controller) ?? response
+            minimums = InSyncMinimums(status)
             for broker in response.brokers {
                 nodes[broker.brokerId] = ClusterLayout.Node(broker, in: status)
             }
@@ -68,7 +70,9 @@ extension KafkaClient {
                 let place = TopicPartition(topic.name, partition.index)
                 let move = moves[place]?.move
                 let replicas = (moves[place]?.replicas ?? partition.replicas).filter { !(move?.removing.contains($0) ?? false) }
-                return ClusterLayout.Partition(place: place, replicas: replicas, hasLeader: partition.leader >= 0, move: move)
+                return ClusterLayout.Partition(
+                    place: place, replicas: replicas, hasLeader: partition.leader >= 0, move: move,
+                    mayBeLedAlone: minimums.mayLeadAlone(place))
             }
         }
         return ClusterLayout(nodes: nodes, partitions: partitions)

@@ -40,6 +40,8 @@ package struct ClusterReport: Encodable, Equatable {
         var memory: [NodeAccount.MemoryShare] = []
         /// Nil if it leads no partition with tiered storage.
         var archive: NodeArchive?
+        /// A topic with several replicas that cannot be written without this node; nil if there is none.
+        var neededBy: String?
     }
 
     /// A partition that lacks a leader or an in-sync replica.
@@ -169,6 +171,7 @@ package struct ClusterReport: Encodable, Equatable {
         balanceMode = survey.accounts.first?.balanceMode
         moves = survey.moves
         advice = survey.voterAdvice(facts, verdict)
+        for (index, node) in self.nodes.enumerated() { self.nodes[index].neededBy = verdict.neededNodes[NodeID(node.id)] }
         nodesThatMayStop = self.nodes.map(\.id).filter { refusal(toStop: $0) == nil }
     }
 }
@@ -303,8 +306,13 @@ extension ClusterReport {
         return listed.count < 3 ? .tooFewNodes : nil
     }
 
-    /// The problems that make it unsafe to stop the node.
-    package func reasonsNotToStop(_ node: Int32) -> [String] { problems.forbiddingStop(of: NodeID(node)).map { $0.text.plain() } }
+    /// The problems that make it unsafe to stop the node, and the writes that need it.
+    package func reasonsNotToStop(_ node: Int32) -> [String] {
+        // A smaller cluster has a refusal of its own.
+        let topics = nodes.filter { $0.id == node && nodes.count >= 3 }.compactMap(\.neededBy)
+        return problems.forbiddingStop(of: NodeID(node)).map { $0.text.plain() }
+            + topics.map { "the writes of topic \($0.plain()) need all its replicas (min.insync.replicas)" }
+    }
 }
 
 /// The expiry of a node's certificate.

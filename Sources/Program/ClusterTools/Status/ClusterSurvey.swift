@@ -86,12 +86,14 @@ struct ClusterSurvey {
         for topic in view.topics {
             for partition in topic.partitions {
                 let missing = partition.replicas.filter { !partition.inSync.contains($0) }
-                facts.partitions.append(
-                    HealthFacts.Partition(
-                        topic: topic.name, index: partition.index, leader: partition.leader < 0 ? nil : NodeID(partition.leader),
-                        replicas: partition.replicas.map { NodeID($0) }, missing: missing.map { NodeID($0) },
-                        isMoving: moves.contains(TopicPartition(topic.name, partition.index)),
-                        former: newest?.formerReplicas[TopicPartition(topic.name, partition.index)]?.map { NodeID($0) }))
+                let place = TopicPartition(topic.name, partition.index)
+                var described = HealthFacts.Partition(
+                    topic: topic.name, index: partition.index, leader: partition.leader < 0 ? nil : NodeID(partition.leader),
+                    replicas: partition.replicas.map { NodeID($0) }, missing: missing.map { NodeID($0) }, isMoving: moves.contains(place),
+                    former: newest?.formerReplicas[place]?.map { NodeID($0) })
+                described.inSyncMin = newest?.inSyncMinimums[topic.name]
+                if described.inSyncMin == 1 { described.hasElectedLeader = newest?.inSyncMinimums.mayLeadAlone(place) == true }
+                facts.partitions.append(described)
             }
         }
         // The user may not see all topics, so the cluster must also report the node as empty.

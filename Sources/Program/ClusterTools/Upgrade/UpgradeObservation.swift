@@ -85,7 +85,9 @@ extension UpgradeObservation {
         for (node, answer) in reported {
             noteChange(answer, of: node, among: nodes, clusterID)
             notePartitions(answer.view)
-            let verdict = HealthVerdict(ClusterSurvey(view: answer.view, now: now, responses: contacts).facts)
+            let facts = ClusterSurvey(view: answer.view, now: now, responses: contacts).facts
+            noteOutages(facts)
+            let verdict = HealthVerdict(facts)
             if node == newest?.node { problems = verdict.problems }
             for blocker in verdict.blockers { note(blocker) }
         }
@@ -109,13 +111,19 @@ extension UpgradeObservation {
         }
     }
 
+    private mutating func noteOutages(_ facts: HealthFacts) {
+        for partition in facts.partitions where partition.needsEveryReplica {
+            let reason = partition.replicas.count < 3 ? "has fewer than three replicas" : "needs all its replicas (min.insync.replicas)"
+            for replica in partition.replicas where outages[replica.rawValue] == nil {
+                outages[replica.rawValue] = "topic \(partition.topic) \(reason)"
+            }
+        }
+    }
+
     private mutating func notePartitions(_ view: ClusterView) {
         var led: [Int32: Int] = [:]
         for topic in view.topics {
             for partition in topic.partitions {
-                for replica in partition.replicas where partition.replicas.count < 3 && outages[replica] == nil {
-                    outages[replica] = "topic \(topic.name) has fewer than three replicas"
-                }
                 guard partition.leader >= 0 else { continue }
                 if partition.replicas.contains(where: { $0 != partition.leader && active.contains($0) }) {
                     led[partition.leader, default: 0] += 1

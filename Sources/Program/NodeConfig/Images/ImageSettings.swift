@@ -179,7 +179,7 @@ struct ImageSettings {
     private var objectionToRunningAlone: ConfigurationError? {
         guard let finder = self["zookeeper.connect"] ?? self["controller.quorum.bootstrap.servers"] else { return nil }
         let keys = [
-            BrokerConfigs.nodeID.name, BrokerConfigs.defaultReplicationFactor.name, "min.insync.replicas",
+            BrokerConfigs.nodeID.name, BrokerConfigs.defaultReplicationFactor.name, TopicConfigs.minInSyncReplicas.name,
             "offsets.topic.replication.factor",
             "transaction.state.log.replication.factor",
         ]

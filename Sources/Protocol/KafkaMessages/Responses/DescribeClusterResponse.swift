@@ -66,6 +66,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var moves: [MovingPartitions] = []
     /// All versions, tag 10018.
     public var balanceMode: String = ""
+    /// All versions, tag 10019.
+    public var inSyncMinimums: [InSyncMinimum] = []
     /// All versions, tag 10030.
     public var securityProblems: [SecurityProblem] = []
     /// All versions, tag 10031.
@@ -165,6 +167,11 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 for _ in 0..<movesCount { self.moves.append(try MovingPartitions(from: &reader, version: version)) }
             case 10018:
                 self.balanceMode = try reader.string(true)
+            case 10019:
+                let inSyncMinimumsCount = try reader.arrayCount(true, wireBytes: 7, memoryBytes: MemoryLayout<InSyncMinimum>.stride)
+                self.inSyncMinimums = []
+                self.inSyncMinimums.reserveCapacity(inSyncMinimumsCount)
+                for _ in 0..<inSyncMinimumsCount { self.inSyncMinimums.append(try InSyncMinimum(from: &reader, version: version)) }
             case 10030:
                 let securityProblemsCount = try reader.arrayCount(true, wireBytes: 8, memoryBytes: MemoryLayout<SecurityProblem>.stride)
                 self.securityProblems = []
@@ -241,6 +248,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasMoves { tags += 1 }
         let hasBalanceMode = self.balanceMode != ""
         if hasBalanceMode { tags += 1 }
+        let hasInSyncMinimums = !self.inSyncMinimums.isEmpty
+        if hasInSyncMinimums { tags += 1 }
         let hasSecurityProblems = !self.securityProblems.isEmpty
         if hasSecurityProblems { tags += 1 }
         let hasRefusalsDropped = self.refusalsDropped != 0
@@ -358,6 +367,12 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasBalanceMode {
             let mark = writer.beginTag(10018)
             writer.string(self.balanceMode, true)
+            writer.endTag(mark)
+        }
+        if hasInSyncMinimums {
+            let mark = writer.beginTag(10019)
+            writer.arrayCount(self.inSyncMinimums.count, true)
+            for index in self.inSyncMinimums.indices { self.inSyncMinimums[index].write(to: &writer, version: version) }
             writer.endTag(mark)
         }
         if hasSecurityProblems {
@@ -853,6 +868,34 @@ extension DescribeClusterResponse {
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.int32s(self.nodes, true)
             writer.string(self.reason, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct InSyncMinimum: WireStruct {
+        /// All versions.
+        public var topic: String = ""
+        /// All versions.
+        public var replicas: Int32 = 0
+        /// All versions.
+        public var leaderless: [Int32] = []
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.topic = try reader.string(true)
+            self.replicas = try reader.int32()
+            self.leaderless = try reader.int32s(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.string(self.topic, true)
+            writer.int32(self.replicas)
+            writer.int32s(self.leaderless, true)
             writer.noTags()
         }
     }

@@ -185,4 +185,10 @@ package enum Coverage: String, CaseIterable, Sendable {
     case networkDrilled
     /// A node started with entries that had bypassed its journal.
     case bypassRecovered
+    /// One of two replicas acknowledged a record without the other.
+    case acknowledgedByLoneVoter
+    /// A partition with a grant had both replicas as voters again, with all records.
+    case leftOutReplicaReturned
+    /// A record was acknowledged by all of three replicas, as its topic demands.
+    case acknowledgedAboveMajority
 }

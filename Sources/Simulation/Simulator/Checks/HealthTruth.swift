@@ -26,7 +26,7 @@ struct HealthTruth {
             case .publishingSkipped: return nil
             // The workloads write the settings of share groups directly, so these have no owner.
             case .deadLettersUnchecked: return nil
-            case .noController, .noCoordinator, .noLeader, .noMajority, .underReplicated: self = .replicaMissing
+            case .noController, .noCoordinator, .noLeader, .noMajority, .underMinISR, .underReplicated: self = .replicaMissing
             case .tooFewVoters: self = .tooFewVoters
             default: self = .node(problem.node ?? NodeID(-1), problem.kind.rawValue)
             }
@@ -56,6 +56,9 @@ struct HealthTruth {
         var groups: [(group: RaftGroupID, wanted: [NodeID])] = [(.metadata, image.shards?.replicas ?? [])]
         for shards in image.coordinators { groups += shards.groups.map { ($0, shards.replicas) } }
         for topic in image.topics.values { groups += topic.partitions.map { ($0.group, $0.replicas) } }
+        let loneVoterGroups = Set(
+            image.topics.values.filter { InSyncRule(of: $0, in: image, BrokerSettings(staticConfigs: [:])).allowsOneCopy }
+                .flatMap(\.partitions).map(\.group))
         for (group, wanted) in groups {
             let running = replicas[group] ?? [:]
             guard let leader = running.values.filter({ $0.role == "leader" }).max(by: { $0.term < $1.term }) else {
@@ -68,7 +71,8 @@ struct HealthTruth {
             if inSync.count < wanted.count { common.insert(.replicaMissing) }
             // Voters that are still being added count as missing replicas.
             let voters = Set(leader.voters + wanted.map(\.rawValue)).count
-            let isFragile = voters == 2 && wanted.count == 2 || voters == 1 && !group.isPartition && world.nodes.count > 1
+            let needsBoth = voters == 2 && wanted.count == 2 && !loneVoterGroups.contains(group)
+            let isFragile = needsBoth || voters == 1 && world.nodes.count >= (group.isPartition ? 3 : 2)
             if isFragile { common.insert(.tooFewVoters) }
         }
     }

@@ -32,6 +32,8 @@ struct Profile: Sendable {
     var hasDefaultTimeouts = false
     /// See ``EdgeCaseWorkload``.
     var edgeCases: [EdgeCase] = []
+    /// See ``ReplicationWorkload``.
+    var hasReplicationWorkload = false
 
     var producers = 2
     var consumers = 2

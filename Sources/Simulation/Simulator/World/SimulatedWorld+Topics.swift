@@ -179,6 +179,7 @@ extension SimulatedWorld {
             add { RackConsumer(index: $0, rack: Self.rack(ofNode: $0 % nodes), places: places, nodes: nodes, random: $1) }
         }
         if !profile.edgeCases.isEmpty { add { index, _ in EdgeCaseWorkload(index: index, world: self) } }
+        if profile.hasReplicationWorkload { add { index, _ in ReplicationWorkload(index: index, world: self) } }
     }
 }
 

@@ -106,7 +106,7 @@ final class SimulatedWorld {
         self.profile = profile
         // In half of the seeds, the nodes begin with the feature levels of the last release.
         upgrades = chance.chance(0.5) && !profile.startsRecent
-        let features = upgrades ? FeatureLevel.known.lowerBound...FeatureLevel.known.upperBound.previous : FeatureLevel.known
+        let features = upgrades ? FeatureLevel.known.lowerBound...FeatureLevel.known.lowerBound : FeatureLevel.known
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }

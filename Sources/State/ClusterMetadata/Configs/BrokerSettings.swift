@@ -56,9 +56,10 @@ extension MetadataImage {
     package func topicDefaults(node: NodeID, staticConfigs: [String: String], hasArchive: Bool = false) -> TopicDefaults {
         let broker = BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)
         // By default, acknowledged records survive the loss of a node if the cluster is large enough.
-        let replicationFactor = broker[BrokerConfigs.defaultReplicationFactor] ?? max(1, min(3, nodesForReplicas.count))
+        let replicationFactor = broker[BrokerConfigs.defaultReplicationFactor] ?? max(1, min(TopicGrowth.factor, nodesForReplicas.count))
         var defaults = TopicDefaults(partitions: broker[BrokerConfigs.numPartitions], replicationFactor: Int16(clamping: replicationFactor))
         defaults.hasArchive = hasArchive
+        defaults.isLimitedByNodes = broker[BrokerConfigs.defaultReplicationFactor] == nil && replicationFactor < TopicGrowth.factor
         for name in TopicConfigs.ofArchive { defaults.configs[name] = broker.topicDefault(named: name) }
         return defaults
     }

@@ -6,7 +6,7 @@ package import Environment
 /// A value that was set on the described resource through the admin API is reported as set. Otherwise tools that reconcile settings would
 /// set it again for ever.
 package struct EffectiveConfigs {
-    private static let minInSync = "min.insync.replicas"
+    private static let minInSync = TopicConfigs.minInSyncReplicas.name
 
     private let image: MetadataImage
     private let node: NodeID
@@ -18,9 +18,9 @@ package struct EffectiveConfigs {
         self.staticConfigs = staticConfigs
     }
 
-    /// A topic's settings, sorted by name. They depend only on its own settings and on the replica count of its first partition.
+    /// A topic's settings, sorted by name. They depend only on its own settings, its age and the replica count of its first partition.
     package func describe(_ topic: TopicRecord) -> [ConfigValue] {
-        let needed = Self.majority(of: topic.partitions.first?.replicas.count ?? 1)
+        let needed = inSyncRule(of: topic).needed(ofReplicas: topic.partitions.first?.replicas.count ?? 1)
         return image.describe(topicConfigs: topic.configs, node: node, staticConfigs: staticConfigs).map {
             $0.definition.name == Self.minInSync && $0.source != .topic ? Self.replacing($0, with: String(needed)) : $0
         }
@@ -32,7 +32,7 @@ package struct EffectiveConfigs {
         let ofGroups = image.shards?.replicas.count ?? factor
         let ofTransactions = image.transactionShards?.replicas.count ?? ofGroups
         let numbers = [
-            BrokerConfigs.defaultReplicationFactor.name: factor, Self.minInSync: Self.majority(of: factor),
+            BrokerConfigs.defaultReplicationFactor.name: factor, Self.minInSync: inSyncRule(of: nil).needed(ofReplicas: factor),
             "offsets.topic.replication.factor": ofGroups, "transaction.state.log.replication.factor": ofTransactions,
             "transaction.state.log.min.isr": Self.majority(of: ofTransactions),
             BrokerConfigs.brokerID.name: Int(node.rawValue),
@@ -48,6 +48,10 @@ package struct EffectiveConfigs {
             }
             return Self.replacing(config, with: value)
         }
+    }
+
+    private func inSyncRule(of topic: TopicRecord?) -> InSyncRule {
+        InSyncRule(of: topic, in: image, BrokerSettings(of: node, in: image, staticConfigs: staticConfigs))
     }
 
     /// The client addresses with which the node has registered.

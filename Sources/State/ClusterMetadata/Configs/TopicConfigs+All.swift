@@ -29,6 +29,7 @@ extension TopicConfigs {
         messageTimestampType.definition,
         minCleanableDirtyRatio.definition,
         minCompactionLagMilliseconds.definition,
+        minInSyncReplicas.definition,
         remoteLogCopyDisable.definition,
         remoteLogDeleteOnDisable.definition,
         remoteStorageEnable.definition,

@@ -94,6 +94,10 @@ extension TopicConfigs {
     package static let minCompactionLagMilliseconds = key(
         "min.compaction.lag.ms", .long, "0", .atLeast(0), broker: "log.cleaner.min.compaction.lag.ms",
         "The minimum time that a record stays uncompacted.")
+    package static let minInSyncReplicas = key(
+        "min.insync.replicas", .int, "1", .atLeast(1), broker: "min.insync.replicas",
+        "How many replicas must have synced a record before acks=all acknowledges it, up to the replication factor. Three or more replicas always need a majority. With two replicas, 1 lets either continue alone."
+    )
     package static let remoteLogCopyDisable = key(
         "remote.log.copy.disable", .boolean, "false", .any, broker: nil,
         "Whether uploads of this topic to the archive are stopped. Records that are already archived stay readable.")
@@ -147,10 +151,6 @@ extension TopicConfigs {
         stored(
             "flush.ms", .long, longest, .atLeast(0), broker: "log.flush.interval.ms",
             "In Kafka, the time after which a sync is forced. In Martlet, every acknowledged record is already synced."),
-        stored(
-            "min.insync.replicas", .int, "1", .atLeast(1), broker: "min.insync.replicas",
-            "In Kafka, the number of in-sync replicas that an acknowledgement needs. In Martlet, a majority of replicas always has every acknowledged record."
-        ),
         stored(
             "preallocate", .boolean, "false", broker: "log.preallocate",
             "Whether the file of a new segment is preallocated at its full size."),

@@ -13,7 +13,7 @@ extension MetadataCommand {
         case registerNode, createTopic, deleteTopic, addPartitions, setTopicConfigs, setBrokerConfigs, allocateProducerIDs, setGroupConfigs
         case placeShards
         case unregisterNode, moveReplicas, endMoves, raiseFeatureLevel, placeTransactionShards, setCredential, addRules, removeRules
-        case setQuotas, setToken, registerSecurity, mirror, noteUncleanElection, placement
+        case setQuotas, setToken, registerSecurity, mirror, noteUncleanElection, placement, grantLoneVoters
     }
 
     /// Encodes the kind, the version and then the fields.
@@ -111,6 +111,9 @@ extension MetadataCommand {
         case .placement(let change):
             begin(.placement)
             writer.placementChange(change)
+        case .grantLoneVoters(let grants):
+            begin(.grantLoneVoters)
+            writer.grants(grants)
         case .allocateProducerIDs(let node, let next):
             begin(.allocateProducerIDs)
             writer.int(node.rawValue)
@@ -166,6 +169,7 @@ extension MetadataCommand {
         case .setToken: self = .setToken(id: try reader.text(), try reader.flag() ? try reader.token() : nil)
         case .mirror: self = .mirror(try reader.mirrorChange())
         case .placement: self = .placement(try reader.placementChange())
+        case .grantLoneVoters: self = .grantLoneVoters(try reader.grants())
         case .allocateProducerIDs: self = .allocateProducerIDs(node: NodeID(try reader.int()), next: try reader.int())
         }
     }

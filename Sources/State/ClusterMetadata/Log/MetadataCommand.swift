@@ -3,6 +3,7 @@ package import Authorization
 package import Environment
 package import KafkaProtocol
 package import Quotas
+package import Replication
 
 /// An entry of the metadata log. A command is validated before it is proposed, so replay applies it unconditionally. A command whose target
 /// is gone, such as a deleted topic, changes nothing.
@@ -47,6 +48,8 @@ package enum MetadataCommand: Sendable {
     case allocateProducerIDs(node: NodeID, next: Int64)
     /// Committed commands may be lost before this one. Since `FeatureLevel.recoveryNotices`.
     case noteUncleanElection
+    /// Replaces the grants of these partitions. Since `FeatureLevel.loneVoters`.
+    case grantLoneVoters([(group: RaftGroupID, grant: LoneVoterGrant)])
 }
 
 extension MetadataCommand {
@@ -60,7 +63,7 @@ extension MetadataCommand {
         case .allocateProducerIDs: .producers
         case .mirror: .mirroring
         case .formCluster, .registerNode, .registerSecurity, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards,
-            .endMoves, .setToken, .noteUncleanElection, .placement:
+            .endMoves, .setToken, .noteUncleanElection, .placement, .grantLoneVoters:
             nil
         }
     }
@@ -72,7 +75,7 @@ extension MetadataCommand {
         case .setToken(_, let token): token != nil
         case .formCluster, .registerNode, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards, .deleteTopic,
             .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity, .mirror, .noteUncleanElection,
-            .placement:
+            .placement, .grantLoneVoters:
             false
         }
     }

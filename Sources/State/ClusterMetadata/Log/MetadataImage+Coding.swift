@@ -8,10 +8,12 @@ import Quotas
 extension MetadataImage {
     /// Version 2 added the coordinator shards; 3 the nodes' data directories and reassignments; 4 feature levels; 5 the transaction
     /// coordinator's shards; 6 users and the former replicas of shards; 7 ACLs; 8 quotas and delegation tokens; 9 the nodes' security
-    /// settings; 10 mirrors; 11 unclean elections; 12 manual placements and balancing; 13 the replicas before healing.
+    /// settings; 10 mirrors; 11 unclean elections; 12 manual placements and balancing; 13 the replicas before healing; 14 lone
+    /// voters and growing topics.
     private static let versions = FormatVersions(
         since: .first, .first, .first, .first, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas,
-        FeatureLevel.nodeSecurity, FeatureLevel.mirrors, FeatureLevel.recoveryNotices, FeatureLevel.balancing, FeatureLevel.replicaHomes)
+        FeatureLevel.nodeSecurity, FeatureLevel.mirrors, FeatureLevel.recoveryNotices, FeatureLevel.balancing, FeatureLevel.replicaHomes,
+        FeatureLevel.loneVoters)
 
     /// The image as a checkpoint stores it, in the format version of its feature level. Collections are sorted, so equal images give equal
     /// bytes.
@@ -79,6 +81,10 @@ extension MetadataImage {
         if format >= 10 { writer.mirrors(mirrors) }
         if format >= 11 { writer.flag(hasHadUncleanElection) }
         if format >= 12 { writer.placementState(placement, withHomes: format >= 13) }
+        if format >= 14 {
+            writer.loneVoters(loneVoters)
+            writer.groups(placement.growing.sorted())
+        }
         return writer.buffer
     }
 
@@ -155,6 +161,9 @@ extension MetadataImage {
         if format >= 10 { mirrors = try reader.mirrors() }
         if format >= 11 { hasHadUncleanElection = try reader.flag() }
         if format >= 12 { try reader.placementState(into: &placement, withHomes: format >= 13) }
+        guard format >= 14 else { return }
+        loneVoters = try reader.loneVoters()
+        placement.replay(.markGrowing(try reader.groups()))
     }
 }
 

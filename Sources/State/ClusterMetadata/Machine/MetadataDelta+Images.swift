@@ -21,6 +21,8 @@ extension MetadataDelta {
             }
             if let known = old.topic(id: topic.id), known.configs != topic.configs { topicsConfigured.insert(topic.id) }
         }
+        arrived = old.moves.keys.filter { new.moves[$0] == nil }.sorted()
+        hasNewGrants = old.loneVoters.grants != new.loneVoters.grants
         homesChanged = old.placement.homes != new.placement.homes
         linksChanged = old.mirrors.links != new.mirrors.links
         noteMirrored(new.mirrors.contents.topics.compactMap { linksChanged || old.mirrors[$0.key] != $0.value ? $0.key : nil })

@@ -14,6 +14,10 @@ package struct MetadataDelta: Sendable {
     package var removed: [RaftGroupID] = []
     /// Partitions whose target replicas changed.
     package var moved: [Created] = []
+    /// Partitions whose reassignment ended.
+    package var arrived: [RaftGroupID] = []
+    /// Whether ``MetadataImage/loneVoters`` has new grants.
+    package var hasNewGrants = false
     /// Whether healing has begun or ended for some partitions: see ``PlacementState/homes``.
     package var homesChanged = false
     /// The names of the topics that these commands deleted.
@@ -38,14 +42,16 @@ package struct MetadataDelta: Sendable {
 
     package var isEmpty: Bool {
         created.isEmpty && removed.isEmpty && topicsDeleted.isEmpty && topicsConfigured.isEmpty && !brokersConfigured && !nodesChanged
-            && !shardsPlaced && moved.isEmpty && !homesChanged && !linksChanged
+            && !shardsPlaced && moved.isEmpty && !homesChanged && !linksChanged && arrived.isEmpty && !hasNewGrants
     }
 
     /// Notes what `command` will change in `image`, before it is replayed.
     mutating func note(_ command: MetadataCommand, before image: MetadataImage) {
         switch command {
         case .placement(.setHomes): homesChanged = true
-        case .formCluster, .allocateProducerIDs, .setGroupConfigs, .endMoves, .setCredential, .addRules, .removeRules, .setQuotas,
+        case .endMoves(let groups): arrived += groups
+        case .grantLoneVoters: hasNewGrants = true
+        case .formCluster, .allocateProducerIDs, .setGroupConfigs, .setCredential, .addRules, .removeRules, .setQuotas,
             .setToken, .noteUncleanElection, .placement:
             break
         case .registerNode, .registerSecurity, .unregisterNode, .raiseFeatureLevel: nodesChanged = true

@@ -29,6 +29,7 @@ package enum MirrorChange: Sendable {
     func replay(on image: inout MetadataImage) {
         guard case (var topic, let index, _, let new)? = replacement(in: image) else { return image.mirrors.replay(self) }
         image.placement.manual[new.group] = image.placement.manual[topic.partitions[index].group]
+        if image.placement.growing.contains(topic.partitions[index].group) { image.placement.growing.insert(new.group) }
         image.forget(topic.partitions[index])
         image.placement.totals.add(new.replicas)
         topic.partitions[index] = new

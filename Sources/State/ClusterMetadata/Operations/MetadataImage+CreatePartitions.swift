@@ -32,6 +32,9 @@ extension MetadataImage {
                 let (command, partitions) = try after.command(for: increase, limits: limits, placer, partitionsLeft: &partitionsLeft)
                 after.replay(command)
                 commands += [command] + (increase.assignments == nil ? [] : markManual(partitions.map(\.group), .replicas))
+                if increase.assignments == nil, let first = partition(increase.topic, 0), placement.growing.contains(first.group) {
+                    commands += markGrowing(partitions)
+                }
                 return .success(partitions)
             } catch {
                 return .failure(error)

@@ -22,6 +22,9 @@ extension MetadataImage {
                 let command = MetadataCommand.createTopic(record)
                 after.replay(command)
                 commands += [command] + (topic.assignments.isEmpty ? [] : markManual(record.partitions.map(\.group), .replicas))
+                if topic.replicationFactor == -1, topic.assignments.isEmpty, defaults.isLimitedByNodes {
+                    commands += markGrowing(record.partitions)
+                }
                 return .success(record)
             } catch {
                 return .failure(error)

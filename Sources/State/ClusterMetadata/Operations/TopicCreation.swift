@@ -46,6 +46,8 @@ package struct TopicDefaults: Hashable, Sendable {
     package var replicationFactor: Int16
     /// Whether the deciding node has tiered storage.
     package var hasArchive = false
+    /// Whether ``replicationFactor`` would be higher in a larger cluster.
+    var isLimitedByNodes = false
     /// The defaults of the settings that the validation of tiered storage reads.
     var configs: [String: String] = [:]
 

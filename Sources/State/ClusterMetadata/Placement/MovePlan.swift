@@ -63,9 +63,15 @@ package struct MovePlan: Sendable {
                 }
             }
         }
-        let cancelled = Set(moves.map(\.group))
+        var growth = TopicGrowth(rules)
+        for topic in topics {
+            for (index, replicas) in growth.targets(in: topic) {
+                moves.append(move(topic, index, from: topic.partitions[index].replicas, to: replicas, .defaultFactor))
+            }
+        }
+        let decided = Set(moves.map(\.group))
         let plan = ReplicaPlanner(rules.nodes).plan(placed, scope: rules.scope)
-        let planned = plan.moves.filter { !cancelled.contains(topics[$0.topic].partitions[$0.partition].group) }
+        let planned = plan.moves.filter { !decided.contains(topics[$0.topic].partitions[$0.partition].group) }
             .sorted { ($0.reason, $0.partition, $0.topic) < ($1.reason, $1.partition, $1.topic) }
         moves += planned.map {
             move(topics[$0.topic], $0.partition, from: placed[$0.topic][$0.partition].replicas, to: $0.replicas, $0.reason)
@@ -113,9 +119,11 @@ extension PlacementRules {
             let group = partition.group
             // Balancing would only repair the racks again.
             let home = image.placement.homes[group].flatMap { balances && image.repairsRacks(partition.replicas, replacing: $0) ? nil : $0 }
-            return PlacedPartition(
+            var placed = PlacedPartition(
                 partition.replicas, former: image.moves[group], bytes: sizes?[group] ?? 0, manual: image.placement.manual[group],
                 home: home, group: group)
+            if partition.replicas.count == 2 { placed.loneVoter = image.loneVoters[group]?.voter.node }
+            return placed
         }
     }
 }
@@ -129,10 +137,10 @@ extension MetadataImage {
         FaultTolerance(voters: replicas.count, working: replicas.map { nodes[$0]?.rack }).survivesRack
     }
 
-    /// The partition's replicas before a reassignment that the controller has begun; nil if there is none. The controller never changes a
-    /// replication factor.
+    /// The partition's replicas before a reassignment that the controller has begun; nil if there is none. The controller changes a
+    /// replication factor only in ``TopicGrowth``.
     func formerReplicas(ofAutomaticMove partition: PartitionRecord) -> [NodeID]? {
-        guard let former = moves[partition.group], former.count == partition.replicas.count,
+        guard let former = moves[partition.group], former.count == partition.replicas.count || placement.growing.contains(partition.group),
             placement.manual[partition.group] != .replicas || placement.homes[partition.group] != nil
         else { return nil }
         return former

@@ -30,7 +30,11 @@ package struct MoveQueue: Sendable {
         running.removeAll { image.moves[$0.group] == nil }
         func isUp(_ node: NodeID) -> Bool { conditions.outages[node] == nil }
         // A move that waits for a node or for a majority must not hold up the others.
-        var copying = running.filter { $0.adding.allSatisfy(isUp) && $0.from.count(where: isUp) > $0.from.count / 2 }
+        func hasLeader(_ move: PlannedReassignment) -> Bool {
+            move.from.count(where: isUp) > move.from.count / 2
+                || move.from.count == 2 && image.loneVoters[move.group].map { isUp($0.voter.node) } == true
+        }
+        var copying = running.filter { $0.adding.allSatisfy(isUp) && hasLeader($0) }
         // Nor does healing wait for the moves of healthy partitions, which may be throttled.
         if case .deadNode = waiting.first?.reason { copying.removeAll { $0.from.allSatisfy(isUp) } }
         var used = copying.reduce(0) { $0 + Self.cost(of: $1) }
@@ -77,7 +81,7 @@ package struct MoveQueue: Sendable {
         switch move.reason {
         case .deadNode: return PartitionRecord(group: move.group, replicas: known ?? move.from)
         case .leavingNode, .returnedNode, .rackMajority, nil: return known.map { PartitionRecord(group: move.group, replicas: $0) }
-        case .fillingDisk, .replicas, .bytes, .leaders: return nil
+        case .defaultFactor, .fillingDisk, .replicas, .bytes, .leaders: return nil
         }
     }
 }
@@ -86,7 +90,7 @@ extension MoveReason {
     fileprivate func mayChange(_ manual: ManualPlacement?) -> Bool {
         switch self {
         case .deadNode, .leavingNode, .returnedNode: true
-        case .rackMajority: manual != .replicas
+        case .defaultFactor, .rackMajority: manual != .replicas
         case .fillingDisk, .replicas, .bytes, .leaders: manual == nil
         }
     }

@@ -10,6 +10,9 @@ package struct PlacementState: Sendable {
     /// The replicas that partitions had before healing, until they have them again. Balancing or an operator's reassignment ends the claim.
     /// The entry of the metadata group has the voters. Since `FeatureLevel.replicaHomes`.
     package internal(set) var homes = TreeDictionary<RaftGroupID, [NodeID]>()
+    /// The partitions that asked for the default replication factor, and got fewer than three replicas because the cluster was too small.
+    /// An operator's reassignment ends that. Since `FeatureLevel.growingTopics`.
+    package internal(set) var growing = TreeSet<RaftGroupID>()
     /// Whether an operator has requested a balancing run that has not ended.
     package internal(set) var isBalanceRequested = false
     /// Whether the cluster was bootstrapped with healing, and not upgraded to it.
@@ -22,6 +25,8 @@ package struct PlacementState: Sendable {
         case .markManual(let groups, let kind):
             for group in groups where manual[group] != .replicas { manual[group] = kind }
             for group in groups { homes[group] = nil }
+            if kind == .replicas { growing.subtract(groups) }
+        case .markGrowing(let groups): growing.formUnion(groups)
         case .forgetManual: manual = [:]
         case .requestBalance(let isRequested): isBalanceRequested = isRequested
         case .healByDefault: healsByDefault = true
@@ -90,6 +95,8 @@ package enum PlacementChange: Sendable {
     case healByDefault
     /// An empty list of replicas deletes the entry. Since `FeatureLevel.replicaHomes`.
     case setHomes([PartitionRecord])
+    /// Since `FeatureLevel.growingTopics`.
+    case markGrowing([RaftGroupID])
 }
 
 extension EntryWriter {
@@ -97,7 +104,7 @@ extension EntryWriter {
         switch change {
         case .markManual(let groups, let kind):
             int(UInt8(1))
-            list(groups) { $0.int($1.rawValue) }
+            self.groups(groups)
             int(kind.rawValue)
         case .forgetManual: int(UInt8(2))
         case .requestBalance(let isRequested):
@@ -107,8 +114,13 @@ extension EntryWriter {
         case .setHomes(let partitions):
             int(UInt8(5))
             homes(partitions)
+        case .markGrowing(let groups):
+            int(UInt8(6))
+            self.groups(groups)
         }
     }
+
+    mutating func groups(_ groups: [RaftGroupID]) { list(groups) { $0.int($1.rawValue) } }
 
     private mutating func homes(_ partitions: [PartitionRecord]) {
         list(partitions) {
@@ -132,15 +144,18 @@ extension EntryReader {
     mutating func placementChange() throws(EntryCodingError) -> PlacementChange {
         let kind: UInt8 = try int()
         switch kind {
-        case 1:
-            let groups = try list { (reader: inout EntryReader) throws(EntryCodingError) in RaftGroupID(try reader.int()) }
-            return .markManual(groups, try manualPlacement())
+        case 1: return .markManual(try groups(), try manualPlacement())
         case 2: return .forgetManual
         case 3: return .requestBalance(try flag())
         case 4: return .healByDefault
         case 5: return try homes()
+        case 6: return .markGrowing(try groups())
         default: throw EntryCodingError(description: "a placement change of kind \(kind): written by a newer Martlet; upgrade this node")
         }
+    }
+
+    mutating func groups() throws(EntryCodingError) -> [RaftGroupID] {
+        try list { (reader: inout EntryReader) throws(EntryCodingError) in RaftGroupID(try reader.int()) }
     }
 
     mutating func placementState(into state: inout PlacementState, withHomes: Bool) throws(EntryCodingError) {

@@ -65,6 +65,8 @@ package struct AppendBatch: Sendable {
     package var currentLeaderEpoch: Int32?
     /// The client's connection. Without idempotence, only the batches of one connection have an order.
     package var connection: ConnectionID?
+    /// Whether the response waits for ``PartitionSettings/copiesMin``, as with `acks=all`.
+    package var awaitsCopies = true
 
     package init(
         bytes: ByteBuffer, recordCount: Int32, maxTimestamp: Int64, producerID: Int64 = -1, producerEpoch: Int16 = -1,

@@ -46,6 +46,10 @@ package enum StorageError: Error, Equatable, Sendable {
     case notReady(Wait)
     /// A majority of the partition's replicas is offline, so writes are impossible. Retriable, but it may last long.
     case noMajority
+    /// Fewer replicas are in sync than `min.insync.replicas`, so nothing was appended. Retriable.
+    case tooFewInSync
+    /// The batch is committed, but replicas have fallen out of sync before `min.insync.replicas` of them had it. Retriable.
+    case tooFewCopies
     /// A majority is offline, and more may be committed than this replica knows, so it cannot report the log end. Retriable.
     case endUnknown
     /// This follower has not received the requested offset. Only the leader knows whether it exists. Retriable.

@@ -121,7 +121,7 @@ extension Partition: StateMachine {
     private func beginLeadership(in term: Term, at now: Instant) -> PartitionLeadership {
         // Each leader logs an empty entry before it accepts records, so the first leader has applied exactly one.
         let hadLeader = replica.applied > LogIndex(1)
-        let hasPredecessor = hadLeader && replica.configuration.voters.count > 1
+        let hasPredecessor = hadLeader && replica.configuration.voters.count + replica.configuration.learners.count > 1
         return PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
     }
 

@@ -16,6 +16,8 @@ struct PartitionAppender {
     let partition: PartitionState
     let producers: PartitionProducers
 
+    private var gate: InSyncGate { InSyncGate(partition: partition) }
+
     // MARK: - Proposing
 
     /// See ``StorageEngine/isBusy(for:in:)``.
@@ -44,9 +46,14 @@ struct PartitionAppender {
                 producers.expectRetry(leadership)
                 throw .notReady(.reversal)
             }
+            guard gate.admits(awaitsCopies: batch.awaitsCopies) else {
+                producers.expectRetry(leadership)
+                throw .tooFewInSync
+            }
             switch try producers.validate(batch, leadership) {
             case .append: try propose(batch, leadership, done)
-            case .duplicate(let original): respondToRetry(of: original, leadership, done)
+            case .duplicate(let original):
+                respondToRetry(of: original, leadership, batch.awaitsCopies ? gate.afterCopies(of: partition.replica.last, done) : done)
             }
         } catch {
             producers.noteRejected(batch)
@@ -83,7 +90,7 @@ struct PartitionAppender {
             throw StorageError(error)
         }
         producers.noteProposed(batch, at: baseOffset, opening: number, leadership)
-        leadership.appends.add(recordCount: Int64(batch.recordCount), at: index, done: done)
+        leadership.appends.add(recordCount: Int64(batch.recordCount), at: index, awaitsCopies: batch.awaitsCopies, done: done)
         producers.evictIfFull(leadership)
     }
 
@@ -138,7 +145,7 @@ struct PartitionAppender {
         guard let first = leadership.appends.inFlight.first, first.index == index else { return }
         leadership.appends.inFlight.removeFirst()
         let outcome = AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)
-        for done in first.done { done(.success(outcome)) }
+        for done in first.done { (first.awaitsCopies ? gate.afterCopies(of: index, done) : done)(.success(outcome)) }
     }
 }
 
@@ -147,6 +154,7 @@ struct PendingAppends {
     struct InFlight {
         var index: LogIndex
         var baseOffset: Int64
+        var awaitsCopies = false
         /// Has several elements if a retry arrived before the original was committed.
         var done: [PartitionAppender.Completion]
     }
@@ -159,13 +167,14 @@ struct PendingAppends {
 
     init(nextOffset: Int64) { self.nextOffset = nextOffset }
 
-    fileprivate mutating func add(recordCount: Int64, at index: LogIndex, done: @escaping PartitionAppender.Completion) {
-        inFlight.append(InFlight(index: index, baseOffset: nextOffset, done: [done]))
+    fileprivate mutating func add(recordCount: Int64, at index: LogIndex, awaitsCopies: Bool, done: @escaping PartitionAppender.Completion)
+    {
+        inFlight.append(InFlight(index: index, baseOffset: nextOffset, awaitsCopies: awaitsCopies, done: [done]))
         nextOffset += recordCount
     }
 
     mutating func addMarker(at index: LogIndex, _: MarkerWriter.WriteKey, done: @escaping PartitionAppender.Completion) {
-        add(recordCount: 1, at: index, done: done)
+        add(recordCount: 1, at: index, awaitsCopies: true, done: done)
     }
 
     mutating func addCopied(_ header: RecordBatchHeader, at index: LogIndex, _: CopiedLog.WriteKey) {

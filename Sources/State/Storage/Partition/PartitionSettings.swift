@@ -8,6 +8,10 @@ package struct PartitionSettings: Sendable {
     package var topicID = ""
     /// The partition's number in its topic.
     package var index: Int32 = 0
+    /// `min.insync.replicas`, up to the number of replicas.
+    package var copiesMin = 1
+    /// Whether one of two replicas may continue without the other.
+    package var allowsOneCopy = false
     /// nil for no time limit.
     package var retentionMilliseconds: Int64?
     /// nil for no size limit.

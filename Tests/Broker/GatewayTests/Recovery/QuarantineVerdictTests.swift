@@ -31,6 +31,21 @@ import Testing
         #expect(verdict(replica(1, last: 0, .proven, of: [1, 2]), replica(2, last: 9, of: [1, 2])) == rejoin(at: 9))
     }
 
+    @Test func aReplicaThatMayHaveLedAloneDoesNotRepairItselfFromTheOther() {
+        func verdict(grantedTo node: Int32, term: UInt64) -> QuarantineVerdict {
+            QuarantineVerdict(
+                own: replica(1, last: 5, .proven, of: [1, 2]), others: [replica(2, last: 9, of: [1, 2])], responded: [NodeID(2)],
+                grant: LoneVoterGrant(voter: Self.voter(node), term: Term(term)))
+        }
+        #expect(verdict(grantedTo: 1, term: 5) == .needsRecovery)
+        #expect(verdict(grantedTo: 1, term: 4) == rejoin(at: 9) && verdict(grantedTo: 2, term: 5) == rejoin(at: 9))
+    }
+
+    @Test func aLoneVoterWithATornWriteWaitsForTheLearnerThatItMayHavePromoted() {
+        let own = replica(1, last: 5, .suspected, of: [1])
+        #expect(QuarantineVerdict(own: own, others: [], responded: [], joining: [Self.voter(2)]) == .wait(for: [NodeID(2)]))
+    }
+
     @Test func tornWritesOnAllNodesNeedNoOperator() {
         #expect(verdict(replica(1, last: 5, .suspected), replica(2, last: 7, .suspected), replica(3, last: 6, .suspected)) == rejoin(at: 7))
         #expect(verdict(replica(1, last: 5, .suspected, of: [1])) == rejoin(at: 5))

@@ -230,7 +230,7 @@ final class UncleanElection {
     private func lostTermMax(of group: RaftGroupID, in topic: TopicRecord?, _ reports: [MemberReport]) -> Term {
         let now = runtime.environment.clock.wallTime
         let seen: Term = max(liveCluster.highestTerm(of: group), seenTerms[group] ?? .zero)
-        let known: Term = reports.reduce(seen) { max($0, $1.last.term) }
+        let known: Term = reports.reduce(max(seen, cluster.metadata.loneVoters[group]?.term ?? .zero)) { max($0, $1.last.term) }
         guard known == .zero, let topic else { return Term(afterLossAt: now, known: known) }
         return Term(afterLossAt: now, known: ForgottenTerm.bound(of: group, in: topic, cluster.metadata, at: now))
     }

@@ -187,22 +187,23 @@ final class PendingProduce {
             return
         }
         let header = batch.header
-        let append = AppendBatch(
+        var append = AppendBatch(
             bytes: batch.bytes, recordCount: header.recordCount, maxTimestamp: header.maxTimestamp, producerID: header.producerID,
             producerEpoch: header.producerEpoch, baseSequence: header.baseSequence,
             isTransactional: header.isTransactional, connection: request.connection.id)
+        append.awaitsCopies = acks == -1
         if case .undecided(_, let message) = validated { return postpone(append, for: target, message: message) }
         open += 1
         let client = request.connection.memory.share
         guard header.isTransactional, let transactionalID else {
-            return handler.appendQueues.on(handler.localNode.owner(of: group)) { owner, done in
+            return handler.appendQueues.on(handler.localNode.owner(of: group)) { [append] owner, done in
                 owner.append(append, to: group, from: client, until: holdsUntil, done: done)
             } done: { [self] outcome in
                 recordOutcome(place, group, outcome, appendTime: appendTime)
             }
         }
         let adds = request.version >= 12
-        handler.transactionalAppends.on(handler.localNode.owner(of: group)) { owner, done in
+        handler.transactionalAppends.on(handler.localNode.owner(of: group)) { [append] owner, done in
             owner.append(append, of: transactionalID, to: group, adds: adds, from: client, done: done)
         } done: { [self] (outcome: TransactionalAppends.Outcome) in
             switch outcome {
@@ -253,6 +254,8 @@ final class PendingProduce {
             switch error {
             case .notLeader: nameLeader(of: group, at: place)
             case .outcomeUnknown: request.context.isInDoubt = true
+            case .tooFewInSync, .tooFewCopies:
+                response.responses[place.0].partitionResponses[place.1].errorMessage = "Fewer replicas are in sync than min.insync.replicas"
             case .notReady(let wait): response.responses[place.0].partitionResponses[place.1].errorMessage = wait.message
             case .notForwarded(_, let reason): response.responses[place.0].partitionResponses[place.1].errorMessage = reason
             case .outOfOrderSequence where transactionalID == nil, .staleProducerEpoch where transactionalID == nil:

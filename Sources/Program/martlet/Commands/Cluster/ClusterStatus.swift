@@ -24,8 +24,8 @@ struct ClusterStatus: AsyncParsableCommand {
             drained node or an application's problem, leaves the exit status at 0.
 
             With --may-stop, the exit status says only whether that node may be stopped now. Problems that cost no redundancy, such as \
-            a stalled mirror, then do not count. martlet cluster upgrade waits for the same problems as --may-stop any. \
-            It also refuses to stop a node that holds a partition with fewer than three replicas.
+            a stalled mirror, then do not count. A topic whose min.insync.replicas needs all of its replicas does. martlet cluster \
+            upgrade waits for the same problems as --may-stop any. It also refuses to stop a node that holds a partition's only replica.
 
             EXAMPLES
               martlet cluster status

@@ -184,7 +184,11 @@ struct RecoverGroups: AsyncParsableCommand {
         for selection in topic { named.formUnion(try await selection.places(client)) }
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
-        let all = Self.partitions(in: view, voters: account.formerReplicas)
+        var all = Self.partitions(in: view, voters: account.formerReplicas)
+        // A replica that leads alone is the only voter.
+        for (place, partition) in all where partition.inSync.count == 1 && account.inSyncMinimums.mayLeadAlone(place) {
+            all[place]?.replicas = partition.inSync
+        }
         return topic.isEmpty ? all : all.filter { named.contains($0.key) }
     }
 

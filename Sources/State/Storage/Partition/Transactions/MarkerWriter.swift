@@ -80,10 +80,13 @@ struct MarkerWriter {
             let leadership = try partition.requireLeadership()
             // A mirror's transactions end on its source. A local marker would take one of the source's offsets.
             if partition.rules.hasSource { return respondWithoutMarker(done) }
+            // Kafka writes markers with `acks=all`, and its coordinator retries them.
+            let gate = InSyncGate(partition: partition)
+            guard gate.admits(awaitsCopies: true) else { throw .tooFewInSync }
             let known = producers.pendingState(of: end.producerID)
             if let known {
                 if end.serial > 0, known.outcomes >= end.serial {
-                    return respondToRetry(of: end, leadership, done)
+                    return respondToRetry(of: end, leadership, gate.afterCopies(of: partition.replica.last, done))
                 }
                 if end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch {
                     return respondWithoutMarker(done)

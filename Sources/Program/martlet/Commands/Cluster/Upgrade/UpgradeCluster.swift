@@ -39,7 +39,7 @@ struct UpgradeCluster: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("How long to watch a node before restarting the next one.", valueName: "seconds")) var settle = 10
 
-    @Flag(help: "Continue even if clients will see an outage: with fewer than three nodes, or a replication factor below three.")
+    @Flag(help: "Continue even if clients will see an outage: with fewer than three nodes, or a topic that needs all its replicas.")
     var allowOutage = false
 
     @Option(help: ArgumentHelp("The file that records progress until the upgrade is complete.", valueName: "file"), completion: .file())
