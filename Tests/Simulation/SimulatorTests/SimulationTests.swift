@@ -47,7 +47,7 @@ import Testing
             .offsetsTopicCompared,
             // The same holds for streams groups and `StreamsSimulationTests`.
             .streamsTaskMoved,
-            // Only later seeds vary the replication settings. `ReplicationSettingsTests` reaches these.
+            // Only later seeds vary the replication settings. `ReplicationSimulationTests` reaches these.
             .acknowledgedByLoneVoter, .leftOutReplicaReturned, .acknowledgedAboveMajority,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]

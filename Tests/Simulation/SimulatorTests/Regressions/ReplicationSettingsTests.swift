@@ -250,26 +250,6 @@ struct ReplicationSettingsTests {
         #expect(group.partner == (isCommitted ? voters[0] : nil))
     }
 
-    @Test func randomRunsObeyTheLawsAndReachTheirSituations() throws {
-        var reached: Set<Coverage> = []
-        for seed: UInt64 in 1...3 {
-            let world = SimulatedWorld(seed: seed) { profile in
-                profile.resize(to: 3)
-                profile.startsRecent = true
-                profile.duration = .seconds(15)
-                profile.faultPause = .seconds(3)
-                profile.downMax = .seconds(3)
-                profile.misfortunes = [.kill, .powerLoss, .isolate]
-                profile.traffic = .none
-                ReplicationWorkload.adjust(&profile)
-            }
-            defer { world.end() }
-            try world.live()
-            reached.formUnion(world.coverage.keys)
-        }
-        #expect(reached.isSuperset(of: [.acknowledgedByLoneVoter, .leftOutReplicaReturned, .acknowledgedAboveMajority]))
-    }
-
     // MARK: - Catching up
 
     @Test func aStartedNodeProvesOnlyTheReplicasThatItHad() throws {
