@@ -54,7 +54,7 @@ def by_status(node: Node, program: str | None = None) -> tuple[Problems, bool] |
     assert all(each["text"] and each["remedy"] for each in report["problems"])
     assert done.returncode == (0 if all(each["severity"] == "warning" for each in report["problems"]) else 1)
     if len(report["nodes"]) >= 3 and all(each["mayStop"] == "any" for each in report["problems"]):
-        assert report["nodesThatMayStop"] == [each["id"] for each in report["nodes"] if report["isComplete"]]
+        assert report["nodesThatMayStop"] == [each["id"] for each in report["nodes"] if report["isComplete"] and "neededBy" not in each]
     return {(each["kind"], each.get("node")) for each in report["problems"]}, report["isWell"]
 
 

@@ -1,4 +1,5 @@
 package import Environment
+import Raft
 import RecordLog
 import Replication
 
@@ -76,7 +77,9 @@ package final class ReplicaDisputes {
         let nodes = checksums.others
         let start = dispute.position ?? dispute.offsets.lowerBound
         guard !nodes.isEmpty else {
-            dispute.firstOpen = nil
+            // One of two replicas may have been left out. The comparison resumes when both vote again.
+            let awaitsVoter = !dispute.partition.isRemoved && !dispute.partition.replica.configuration.learners.isEmpty
+            dispute.firstOpen = awaitsVoter ? dispute.firstOpen ?? start : nil
             return finishStep(of: dispute, next: nil)
         }
         dispute.position = start

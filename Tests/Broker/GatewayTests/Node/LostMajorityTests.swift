@@ -118,7 +118,8 @@ import Testing
 
     /// The request goes to node 1, which has no replica.
     @Test func anUncleanElectionSucceedsOnANodeThatStillBelievesInTheFormerLeader() throws {
-        let cluster = try ClusterFixture(nodes: 3)
+        // At the next level, the remaining replica continues by itself.
+        let cluster = try ClusterFixture(nodes: 3) { $0.features = FeatureLevel.known.lowerBound...FeatureLevel.loneVoters.previous }
         var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", -1, -1) }
         topic.assignments = [.with { $0.brokerIds = [2, 3] }]
         let creation = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 10_000) }
