@@ -204,4 +204,6 @@ public enum Mutant: String, CaseIterable, Sendable {
     case loneVoterRollbackIgnored
     /// The controller grants as usual after a recovery of the metadata, which may have lost earlier grants.
     case lostGrantsIgnored
+    /// The controller accepts a leader's confirmation from before a recovery of the metadata.
+    case staleConfirmationAdmitted
 }

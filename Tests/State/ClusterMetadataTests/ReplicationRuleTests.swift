@@ -1,10 +1,11 @@
-import ClusterMetadata
 import Environment
 import KafkaProtocol
 import Placement
 import Raft
 import Replication
 import Testing
+
+@testable import ClusterMetadata
 
 /// The metadata's rules for `min.insync.replicas`, lone voters and the default replication factor.
 struct ReplicationRuleTests {
@@ -81,6 +82,29 @@ struct ReplicationRuleTests {
         #expect(try !isGranted(group, to: 2, term: 5, lastTerm: 4))
         #expect(try isGranted(group, to: 1, term: 4, lastTerm: 4))
         #expect(try !isGranted(group, to: 2, term: 5, lastTerm: 3) && isGranted(group, to: 2, term: 5, lastTerm: 4))
+    }
+
+    @Test mutating func aConfirmationFromBeforeAnUncleanElectionProvesNothing() throws {
+        try addNodes(1...3)
+        let group = try create("t", replicas: 2)
+        let grant = LoneVoterGrant(voter: VoterID(node: NodeID(1), directory: 1), term: Term(4))
+        var confirmation = LoneVoters.Request(group: group, grant: grant, lastTerm: Term(4))
+        image.loneVoters.replayUncleanElection(next: image.nextGroup)
+        try apply([])
+        #expect(!image.admits(confirmation))
+        confirmation.uncleanElections = image.loneVoters.uncleanElections
+        #expect(image.admits(confirmation))
+    }
+
+    @Test mutating func theVerdictKnowsTheMinimumOfAPartitionWithMoreReplicasThanTheFirst() throws {
+        try addNodes(1...3)
+        try create("t", replicas: 3, minimum: 3)
+        try apply(image.createPartitions([PartitionIncrease(topic: "t", count: 2, assignments: nil)], limits: MetadataLimits()).commands)
+        try apply(image.movePartitions([PartitionMove(topic: "t", partition: 0, replicas: [NodeID(1), NodeID(2)])]).commands)
+        try apply([.endMoves(Array(image.moves.keys))])
+        let topic = try #require(image.topics["t"])
+        let rule = InSyncRule(of: topic, in: image, BrokerSettings(of: NodeID(1), in: image, staticConfigs: [:]))
+        #expect(topic.partitions.map(\.replicas.count) == [2, 3] && rule.exception(for: topic, in: image) == 3)
     }
 
     @Test mutating func healingReplacesTheDeadPartnerOfALoneVoter() throws {

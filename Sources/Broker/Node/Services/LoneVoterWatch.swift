@@ -11,6 +11,8 @@ final class LoneVoterWatch: CoreService {
     /// The pause between two passes, for every `pairsPerInterval` partitions. A lost node and a new grant start a pass at once.
     private static let interval: Duration = .milliseconds(250)
     private static let pairsPerInterval = 500
+    /// The pause after a request, however many partitions there are.
+    private static let retry: Duration = .milliseconds(100)
     /// The partitions in one request. The others follow when it has ended.
     private static let requestsMax = 10_000
 
@@ -70,7 +72,7 @@ final class LoneVoterWatch: CoreService {
             }
             guard let partner = replica.partner else { continue }
             if image.loneVoters.needsConfirmation(group) {
-                if let request = confirmation(by: replica) { requests.append(request) }
+                if let request = confirmation(by: replica, in: image) { requests.append(request) }
             } else if let grant = image.loneVoters[group], replica.continueAlone(with: grant) {
                 // Even if the partner is back, because an unused grant would keep it from getting one.
                 continued += 1
@@ -94,25 +96,32 @@ final class LoneVoterWatch: CoreService {
 
     /// A leader proves with a round of heartbeats that its partner has not continued alone.
     /// - Returns: nil until that round has succeeded.
-    private func confirmation(by replica: Replica) -> LoneVoters.Request? {
+    private func confirmation(by replica: Replica, in image: MetadataImage) -> LoneVoters.Request? {
         let group = replica.group
-        if let known = confirmations[group] { return known }
+        if let known = confirmations[group], known.map(image.admits) ?? true { return known }
         guard context.replication.isLed(group) else { return nil }
         let request = LoneVoters.Request(
-            group: group, grant: LoneVoterGrant(voter: context.voter, term: replica.term), lastTerm: replica.term)
+            group: group, grant: LoneVoterGrant(voter: context.voter, term: replica.term), lastTerm: replica.term,
+            uncleanElections: image.loneVoters.uncleanElections)
         confirmations[group] = .some(nil)
         replica.confirmLeadership { [weak self] isConfirmed in self?.confirmations[group] = isConfirmed ? .some(request) : nil }
         return nil
     }
 
-    /// A later pass repeats a request that has failed.
+    /// The next pass repeats a request that has failed or was held back.
+    private func endRequest() {
+        isRequesting = false
+        next = min(next, context.environment.clock.now + Self.retry)
+        context.wake()
+    }
+
     private func send(_ requests: [LoneVoters.Request]) {
         guard !requests.isEmpty, !isRequesting else { return }
         isRequesting = true
         for request in requests { confirmations[request.group] = nil }
         context.inboxes[context.home].post { [inbox = context.inbox] home in
-            guard let controller = home.gateway.controller else { return inbox.post { $0.loneVoters.isRequesting = false } }
-            controller.perform({ $0.grant(requests) }, done: { _ in inbox.post { $0.loneVoters.isRequesting = false } })
+            guard let controller = home.gateway.controller else { return inbox.post { $0.loneVoters.endRequest() } }
+            controller.perform({ $0.grant(requests) }, done: { _ in inbox.post { $0.loneVoters.endRequest() } })
         }
     }
 }

@@ -34,10 +34,11 @@ package struct InSyncRule: Sendable {
 
     /// For the health verdict: how many replicas the topic's writes need; nil if that is a majority.
     package func exception(for topic: TopicRecord, in image: MetadataImage) -> Int? {
-        guard let count = topic.partitions.first?.replicas.count else { return nil }
-        let needed = needed(ofReplicas: count)
-        guard needed <= count / 2 else { return needed > count / 2 + 1 ? needed : nil }
+        // The partitions differ after a reassignment of only some of them.
+        let counts = Set(topic.partitions.lazy.map(\.replicas.count))
+        if let most = counts.filter({ needed(ofReplicas: $0) > $0 / 2 + 1 }).max() { return needed(ofReplicas: most) }
+        guard counts.contains(2), allowsOneCopy else { return nil }
         let canGrant = image.featureLevel >= .loneVoters && !topic.partitions.contains { image.loneVoters.needsConfirmation($0.group) }
-        return canGrant ? needed : nil
+        return canGrant ? 1 : nil
     }
 }

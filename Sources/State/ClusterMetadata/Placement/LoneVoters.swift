@@ -13,8 +13,11 @@ package struct LoneVoters: Sendable {
         package var grant: LoneVoterGrant
         /// The term of the replica's last entry.
         package var lastTerm: Term
+        /// For a confirmation: ``LoneVoters/uncleanElections`` before the leader's round of heartbeats.
+        package var uncleanElections: Int64
 
-        package init(group: RaftGroupID, grant: LoneVoterGrant, lastTerm: Term) {
+        package init(group: RaftGroupID, grant: LoneVoterGrant, lastTerm: Term, uncleanElections: Int64 = 0) {
+            self.uncleanElections = uncleanElections
             self.group = group
             self.grant = grant
             self.lastTerm = lastTerm
@@ -31,6 +34,8 @@ package struct LoneVoters: Sendable {
     /// Older partitions need a confirmation before their first grant. A recovery of the metadata may have lost one of their grants, or
     /// an earlier release may have changed their voters in one step.
     var firstKnown = RaftGroupID.firstPartition
+    /// How often the grants were forgotten. A confirmation from before the last time proves nothing.
+    package fileprivate(set) var uncleanElections: Int64 = 0
 
     package subscript(group: RaftGroupID) -> LoneVoterGrant? { grants[group] }
 
@@ -40,6 +45,7 @@ package struct LoneVoters: Sendable {
     mutating func replayUncleanElection(next: RaftGroupID) {
         grants = [:]
         firstKnown = next
+        uncleanElections += 1
     }
 }
 
@@ -47,7 +53,9 @@ extension MetadataImage {
     /// Whether the request would be granted now. A replica that has been left out gets no grant until its log reaches that term.
     package func admits(_ request: LoneVoters.Request) -> Bool {
         guard featureLevel >= .loneVoters else { return false }
-        if request.isConfirmation { return loneVoters.needsConfirmation(request.group) }
+        if request.isConfirmation {
+            return loneVoters.needsConfirmation(request.group) && request.uncleanElections == loneVoters.uncleanElections
+        }
         // A replica without entries may have been deleted and created again, unless the partition has never moved.
         guard request.lastTerm > .zero || firstReplicas[request.group] == nil else { return false }
         guard let newest = loneVoters[request.group] else { return !loneVoters.needsConfirmation(request.group) }
@@ -79,6 +87,7 @@ extension EntryWriter {
         grants(state.grants.sorted { $0.key < $1.key }.map { (group: $0.key, grant: $0.value) })
         int(state.firstPartition.rawValue)
         int(state.firstKnown.rawValue)
+        int(state.uncleanElections)
     }
 }
 
@@ -96,6 +105,7 @@ extension EntryReader {
         for (group, grant) in try grants() { state.grants[group] = grant }
         state.firstPartition = RaftGroupID(try int())
         state.firstKnown = RaftGroupID(try int())
+        state.uncleanElections = try int()
         return state
     }
 }
