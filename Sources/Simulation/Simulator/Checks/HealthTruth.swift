@@ -24,8 +24,6 @@ struct HealthTruth {
             case .limitNear, .limitReached, .notArchived, .notCompacted, .registryUnavailable, .rebalanceStuck, .noRoomToHeal: return nil
             // Retention may overtake publishing. `verifyPublished` checks the count.
             case .publishingSkipped: return nil
-            // The workloads write the settings of share groups directly, so these have no owner.
-            case .deadLettersUnchecked: return nil
             case .noController, .noCoordinator, .noLeader, .noMajority, .underReplicated: self = .replicaMissing
             case .tooFewVoters: self = .tooFewVoters
             default: self = .node(problem.node ?? NodeID(-1), problem.kind.rawValue)
