@@ -3,7 +3,7 @@
 import pathlib
 import re
 import shlex
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 
@@ -22,12 +22,9 @@ SECURED = OPEN | acls.CONFIG
 LENIENT = SECURED | {"allow.everyone.if.no.acl.found": True}
 
 
-@pytest.fixture(scope="module")
-def source(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    node = Node(tmp_path_factory.mktemp("source"), acls.CONFIG)
-    node.start()
-    yield node
-    node.kill()
+@pytest.fixture
+def source(new_node: NewNode) -> Node:
+    return new_node(OPEN | acls.CONFIG)
 
 
 def new_link(source: Node, target: Node, has_acl: bool = True) -> Link:
@@ -137,3 +134,79 @@ def test_a_link_of_the_last_release_is_reported_until_its_remedy(source: Node, n
     else:
         consent(link, link.run("status", status=None))
     until("the problem ends", lambda: not is_reported(target), pause=0.2)
+
+
+@pytest.mark.parametrize(
+    "rule", [["*", "--allow", "All", "--topic", "*"], ["ops", "--allow", "Alter", "--cluster"], ["*", "--deny", "Read", "--group", "*"]]
+)
+def test_acls_that_reach_beyond_the_link_are_copied_only_on_request(source: Node, new_node: NewNode, rule: list[str]) -> None:
+    target = new_node(SECURED)
+    link = new_link(source, target)
+    acls.acls(source, "add", *rule)
+    said = refusal(link)
+    assert f"User:{rule[0]}" in said and "User:alice" not in said and "add --acls" in said
+    assert "alice" not in acls.acls(target, "list")
+    link.create("--acls")
+    assert acls.acls(target, "list") == acls.acls(source, "list")
+
+
+@pytest.mark.parametrize("grant", [["bob"], ["*", "--host", "10.1.0.0/16"]])
+def test_a_local_acl_must_not_exceed_the_sources(source: Node, new_node: NewNode, grant: list[str]) -> None:
+    target = new_node(SECURED)
+    link = new_link(source, target)
+    acls.acls(target, "add", *grant, "--allow", "Read,Write", "--topic", "*")
+    assert f"User:{grant[0]} may use {link.name} here" in refusal(link)
+    acls.acls(source, "add", *grant, "--allow", "Read,Write", "--topic", link.name)
+    link.create()
+
+
+def test_an_update_opens_nothing_without_consent(source: Node, new_node: NewNode) -> None:
+    target = new_node(SECURED)
+    link = new_link(source, target)
+    link.source.create("payroll")
+    acls.acls(target, "add", "bob", "--allow", "Write", "--topic", link.name)
+    acls.acls(target, "add", "bob", "--allow", "Read", "--topic", "payroll")
+    link.create("--read-only")
+    for change in (["--no-read-only"], ["--topics", f"{link.name},payroll"]):
+        said = link.run("update", *change, status=1)
+        assert "cannot update the link" in said and "User:bob may use" in said
+    assert "payroll" not in target.martlet("topics", "list")
+    link.run("update", "--rate", "1MiB")
+    consent(link, said)
+    link.run("update", "--no-read-only", "--topics", f"{link.name},payroll")
+    link.target.describe("payroll")
+
+
+def test_a_reversal_opens_nothing_without_consent(new_node: NewNode) -> None:
+    source, target = new_node(OPEN), new_node(SECURED)
+    link = new_link(source, target, has_acl=False)
+    link.create()
+    link.wait_until_copied(link.name)
+    said = link.run("reverse", "--address", target.address, "--execute", status=1)
+    [command] = re.findall("`martlet (cluster configure [^`]*)`", " ".join(said.split()))
+    link.source.run(*shlex.split(command))
+    link.run("reverse", "--address", target.address, "--execute")
+
+
+def test_a_topic_waits_while_the_acls_cannot_be_copied(source: Node, new_node: NewNode, tmp_path: pathlib.Path) -> None:
+    target = new_node(SECURED)
+    link = new_link(source, target)
+    source.martlet("users", "set", "copier", stdin="secret\n")
+    acls.acls(source, "add", "copier", "--allow", "Read,Write,DescribeConfigs", "--topic", "*")
+    acls.acls(source, "add", "copier", "--allow", "Describe", "--group", "*", "--cluster")
+    link.create(login(tmp_path, Login(SCRAM_256, "copier", "secret")), "--acls", address=f"127.0.0.1:{source.login_port}")
+    acls.acls(source, "remove", "copier", "--allow", "Describe", "--cluster")
+    later = link.source.create(f"{link.name}-later")
+    assert "until the source's ACLs are" in link.finding("topic-rejected")
+    assert later not in target.martlet("topics", "list")
+    acls.acls(source, "add", "copier", "--allow", "Describe", "--cluster")
+    link.target.describe(later)
+
+
+def test_a_consent_ends_with_its_link(source: Node, new_node: NewNode) -> None:
+    target = new_node(OPEN)
+    link = new_link(source, target)
+    target.martlet("cluster", "configure", f"mirror.open.access.links=other,{link.name}")
+    link.create()
+    link.run("delete", "--delete-topics", "--execute")
+    assert f"mirror.open.access.links=other,{link.name}`" in refusal(link)

@@ -89,7 +89,7 @@ def with_tls(certificates: Certificates, login: dict[str, str]) -> dict[str, obj
 @pytest.mark.parametrize(("mechanism", "spelling"), [(PLAIN, "java"), (SCRAM_256, "librdkafka"), (SCRAM_512, "java")])
 def test_a_password_authenticates_and_is_never_shown(link: Link, source: Node, target: Node, tmp_path: pathlib.Path, mechanism: str, spelling: str) -> None:
     file = properties(tmp_path, with_tls(source.certificates, getattr(Login(mechanism, "mirror", SECRET), spelling)))
-    shown = link.create(file, address=f"localhost:{source.login_port}")
+    shown = link.create(file, "--acls", address=f"localhost:{source.login_port}")
     link.wait_until_copied(link.name)
     assert link.target.write(link.name, 1) == [5]
     assert SECRET not in shown + link.run("status") + str(link.status()) + Metrics(target).text + Api(target).call("mirrors")
@@ -100,7 +100,7 @@ def test_a_link_keeps_its_client_certificate_without_the_files(link: Link, sourc
     store = made.directory / "client.p12"
     subprocess.run(["openssl", "pkcs12", "-export", "-in", made.certificate(), "-inkey", made.key(), "-passout", f"pass:{SECRET}", "-out", store], check=True)
     settings = {"security.protocol": "SSL", "ssl.truststore.location": made.ca, "ssl.keystore.location": store, "ssl.keystore.password": SECRET}
-    link.create(properties(made.directory, settings), address=f"localhost:{source.mutual_port}")
+    link.create(properties(made.directory, settings), "--acls", address=f"localhost:{source.mutual_port}")
     shutil.rmtree(made.directory)
     target.stop()
     link.source.write(link.name, 5)
@@ -122,10 +122,10 @@ def test_a_client_file_may_name_jks_stores(link: Link, source: Node, tmp_path: p
     settings |= {"ssl.keystore.password": "of-the-store", "ssl.key.password": SECRET}
     address = f"localhost:{source.mutual_port}"
     for setting in ["ssl.keystore.password", "ssl.key.password", "ssl.truststore.password"]:
-        assert setting in link.create(properties(tmp_path, settings | {setting: "wrong"}), address=address, status=1)
+        assert setting in link.create(properties(tmp_path, settings | {setting: "wrong"}), "--acls", address=address, status=1)
     (tmp_path / "short.jks").write_bytes(trust.read_bytes()[:100])
-    assert "damaged" in link.create(properties(tmp_path, settings | {"ssl.truststore.location": tmp_path / "short.jks"}), address=address, status=1)
-    link.create(properties(tmp_path, settings), address=address)
+    assert "damaged" in link.create(properties(tmp_path, settings | {"ssl.truststore.location": tmp_path / "short.jks"}), "--acls", address=address, status=1)
+    link.create(properties(tmp_path, settings), "--acls", address=address)
     link.wait_until_copied(link.name)
 
 
@@ -138,7 +138,7 @@ def test_a_deleted_links_password_is_erased(source: Node, new_node: Callable[...
     link = Link(Site(source), Site(node))
     link.source.create(link.name)
     link.accept_open_access()
-    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "mirror", SECRET).java)), address=f"localhost:{source.login_port}")
+    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "mirror", SECRET).java)), "--acls", address=f"localhost:{source.login_port}")
     until("a checkpoint has the password", lambda: "checkpoint" in holders())
     link.run("delete", "--delete-topics", "--execute")
     until("no file has it", lambda: not holders())
@@ -149,7 +149,7 @@ def test_a_link_renews_its_oauth_token(link: Link, source: Node, provider: Provi
         module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
         jaas = f'{module} required clientId="mirror" clientSecret="{secret}" extension_logicalCluster="a";'
         login = {"sasl.mechanism": "OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url": provider.token_endpoint, "sasl.jaas.config": jaas}
-        return link.create(properties(tmp_path, with_tls(source.certificates, login)), address=f"localhost:{source.login_port}", status=status)
+        return link.create(properties(tmp_path, with_tls(source.certificates, login)), "--acls", address=f"localhost:{source.login_port}", status=status)
 
     assert "status 401" in create("wrong", status=1)
     create(SECRET, status=0)
@@ -169,7 +169,7 @@ def test_wrong_settings_are_explained_and_create_no_link(link: Link, source: Nod
         (right | {"sasl.mechanism": "GSSAPI"}, source.login_port, 1, "GSSAPI is not supported"),
         (right | {"bootstrap.servers": target.address}, source.login_port, 64, "--local-config"),
     ]:
-        text = link.create(properties(tmp_path, settings), address=f"localhost:{port}", status=status)
+        text = link.create(properties(tmp_path, settings), "--acls", address=f"localhost:{port}", status=status)
         assert explanation in text and SECRET not in text, text
     assert "no links" in target.martlet("mirror", "status")
 
@@ -182,7 +182,7 @@ def test_a_rotated_password_stops_the_link_until_it_is_updated(link: Link, sourc
     # The ACLs that `mirror create --help` asks for.
     acls.acls(source, "add", "limited", "--topic", link.name, "--allow", "Read,Write,DescribeConfigs")
     acls.acls(source, "add", "limited", "--group", "*", "--cluster", "--allow", "Describe")
-    link.create(set_password("first"), address=f"localhost:{source.login_port}")
+    link.create(set_password("first"), "--acls", address=f"localhost:{source.login_port}")
     link.wait_until_copied(link.name)
     rotated = set_password(SECRET)
     link.wait("the failure shows", lambda: "authentication of limited" in link.status()["sourceError"])
@@ -218,7 +218,7 @@ def test_the_acls_for_purges_and_group_settings_are_named(link: Link, source: No
     acls.acls(source, "add", "modest", "--group", "*", "--cluster", "--allow", "Describe")
     link.source.run("groups", "configure", link.name, "--config=share.isolation.level=read_committed")
     link.source.run("consume", link.name, "--share-group", link.name)
-    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "modest", SECRET).java)), address=f"localhost:{source.login_port}")
+    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "modest", SECRET).java)), "--acls", address=f"localhost:{source.login_port}")
     link.wait_until_copied(topic)
     purge = ["topics", "delete-records", f"{topic}:0", "--before-offset", "1", "--execute"]
     link.target.run(*purge, status=1)
@@ -248,7 +248,7 @@ def test_only_an_administrator_creates_a_link_which_copies_acls_and_quotas(link:
 
     acls.acls(source, "add", "alice", "--producer", "--topic", link.name)
     source.martlet("quotas", "set", "--principal", "alice", "producer_byte_rate=1MiB")
-    link.create("--quotas")
+    link.create("--acls", "--quotas")
     link.wait("both are copied", lambda: link.name in acls.acls(target, "list") and "alice" in target.martlet("quotas", "list"))
     link.wait_until_copied(link.name)
     door = Site(f"127.0.0.1:{target.login_port}")

@@ -123,6 +123,7 @@ import Testing
         try pair.run(for: .seconds(2))
         #expect(try pair.produce(1, on: pair.source) == -1 && pair.produce(1, on: pair.mirror) == 0)
         try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false))
+        pair.acceptOpenAccess()
         try pair.link { $0.copiesAcls = true }
         #expect(try pair.produce(1, on: pair.mirror) == 1)
     }

@@ -126,9 +126,12 @@ struct FindingCode {
     /// source's security is disabled. Remedy: Run `martlet mirror update --quotas`, allow the link's user DescribeConfigs on the source
     /// cluster, or promote with `--accept-differences`.
     static let quotasNotCopied = Self("quotas-not-copied", .warning)
-    /// Clients that the source denies could use its topics through this cluster. It blocks the creation of a link. Remedy: Enable ACLs
-    /// here, and let the link copy the source's. To accept it, add the link to `mirror.open.access.links`.
+    /// Clients that the source denies could use its topics through this cluster. It blocks the command that would cause that. Remedy:
+    /// Enable ACLs here, and let the link copy the source's. To accept it, add the link to `mirror.open.access.links`.
     static let accessOpened = Self("access-opened", .warning)
+    /// The source has ACLs that would also apply to this cluster's own topics, groups or administration. Remedy: Check them, and give
+    /// `martlet mirror create` the flag `--acls` or `--no-acls`.
+    static let aclsBeyondLink = Self("acls-beyond-link", .note)
     /// The source hides its SCRAM users from the link, and may hide groups. Remedy: Allow the link's user Describe on the source cluster
     /// and its groups.
     static let clusterDenied = Self("cluster-denied", .warning)

@@ -130,7 +130,7 @@ final class LinkSession {
         source = LinkSource(name: link.name, context: context, client: context.connect(link.settings, clusterID: link.sourceClusterID))
         access = AccessFollower(source)
         accessJob = RecurringJob(context, round: access.round)
-        topics = TopicFollower(source, accessJob: accessJob)
+        topics = TopicFollower(source, access: access, accessJob: accessJob)
         schemas = SchemaFollower(source, topics: topics)
         groups = GroupFollower(source)
         topicJob = RecurringJob(context, round: topics.round)

@@ -115,10 +115,9 @@ struct LinkReversal {
         try LinkSetup.validate(link.name, link.settings)
         link.isReverting = false
         let probe = LinkSource(name: link.name, context: context, client: context.connect(link.settings, clusterID: cluster))
-        // Writes stop only if the promotion can be requested, so this tries a request that needs the same ACL.
-        probe.handOver([], .cancel) { [link, limits = context.limits] reply in
+        check(link, mirrors, through: probe) { [link, limits = context.limits] refusal in
             probe.client.close()
-            guard reply.code.isNone else { return admin.respond(MirrorReply(reply.code, "it cannot use this cluster: \(reply.message)")) }
+            if let refusal { return admin.respond(refusal) }
             admin.decide { image throws(MirrorReply) in
                 guard image.mirrors.links.first(where: { $0.sourceClusterID == cluster }) == known else {
                     throw MirrorReply(.requestTimedOut, "its link was changed meanwhile")
@@ -129,6 +128,25 @@ struct LinkReversal {
             } then: {
                 if !isDryRun { probe.log(.info, "\(admin.principal) has requested to yield \(Phrase.list(mirrors.map(\.name)))") }
                 admin.respond(MirrorReply())
+            }
+        }
+    }
+
+    /// - Parameter done: gets the reason why this cluster must not become a mirror.
+    private func check(_ link: MirrorLink, _ mirrors: [TopicHandover], through probe: LinkSource, done: @escaping (MirrorReply?) -> Void) {
+        // Writes stop only if the promotion can be requested, so this tries a request that needs the same ACL.
+        probe.handOver([], .cancel) { reply in
+            guard reply.code.isNone else { return done(MirrorReply(reply.code, "it cannot use this cluster: \(reply.message)")) }
+            let image = context.image
+            let topics = mirrors.map(\.name).filter { name in
+                image.topics[name].flatMap { image.mirrors[$0.id] }?.phase.acceptsWrites ?? true
+            }
+            context.checkExposure(of: link, topics: topics, through: probe.client) { blocker in
+                guard let blocker else { return done(nil) }
+                let consent = LinkExposure.consent(to: link.name, besides: context.openAccessLinks)
+                let remedy = "Protect the topics there as they are here, or run `\(consent)` there"
+                let isOpen = blocker.code == FindingCode.accessOpened.text
+                done(MirrorReply(.policyViolation, "it reports that \(blocker.text)" + (isOpen ? ". \(remedy)" : "")))
             }
         }
     }

@@ -74,8 +74,9 @@ struct LinkSetup {
                     image.topics[topic].map { image.mirrors[$0.id]?.phase.followsSource == true } ?? true
                 }
                 permissions.check(topics: copied, needsWrite: settings.forwardsWrites, clients: .blocker) { denials in
-                    findBlockers(of: link, client, topics: names, copied: copied) { blockers in
+                    findBlockers(of: link, client, topics: names, copied: copied) { blockers, acls in
                         client.close()
+                        let denials = denials + (isDryRun ? AclReach(link: link, image: context.image).findings(for: acls) : [])
                         guard blockers.isEmpty else {
                             _ = admin.mayProceed("create the link", of: name, topics: [], blockers + denials, isDryRun: isDryRun)
                             return
@@ -89,17 +90,18 @@ struct LinkSetup {
 
     /// What would do harm as soon as the link exists.
     private func findBlockers(
-        of link: MirrorLink, _ client: SourceClient, topics: Set<String>, copied: [String], done: @escaping ([MirrorFinding]) -> Void
+        of link: MirrorLink, _ client: SourceClient, topics: Set<String>, copied: [String],
+        done: @escaping ([MirrorFinding], SourceAcls) -> Void
     ) {
-        guard link.settings.importedNamespace == nil else { return done([]) }
+        guard link.settings.importedNamespace == nil else { return done([], .noAuthorizer) }
         SourceAcls.read(from: client) { result in
             switch result {
-            case .failure(let failure): done([MirrorFinding(.sourceUnavailable, "the source's ACLs cannot be read: \(failure)")])
+            case .failure(let failure): done([SourceAcls.unreadable(failure)], .noAuthorizer)
             case .success(let acls):
                 var exposure = context.exposure(of: link, topics: copied, source: acls)
                 exposure?.severity = .blocker
                 let blockers = exposure.map { [$0] } ?? []
-                findSchemaConflicts(of: link, client, topics: topics) { done(blockers + $0) }
+                findSchemaConflicts(of: link, client, topics: topics) { done(blockers + $0, acls) }
             }
         }
     }
@@ -210,11 +212,30 @@ struct LinkSetup {
                 }
             }
         }
-        guard changes.bootstrap != nil || changes.security != nil else { return commit() }
+        let old = link.settings
+        let isChecked = old.importedNamespace == nil && !context.openAccessLinks.contains(link.name)
+        let opensMirrors = isChecked && (old.copiesAcls && !settings.copiesAcls || !old.forwardsWrites && settings.forwardsWrites)
+        let matchesMore = !Set(settings.topics).isSubset(of: old.topics) || !Set(old.excludedTopics).isSubset(of: settings.excludedTopics)
+        let addsTopics = isChecked && (link.addsTopics ? matchesMore : changes.topics != nil)
+        guard changes.bootstrap != nil || changes.security != nil || opensMirrors || addsTopics else { return commit() }
         let client = context.connect(settings, clusterID: link.sourceClusterID)
-        client.metadata(topics: []) { result in
-            client.close()
-            if case .failure(let failure) = result { admin.respond(MirrorReply(failure)) } else { commit() }
+        client.metadata(topics: addsTopics ? nil : []) { result in
+            var updated = link
+            updated.settings = settings
+            var topics: [String]
+            do throws(SourceFailure) {
+                let names = try result.get().topics.compactMap { $0.isInternal ? nil : $0.name }
+                topics = LinkFilter(topicsOf: updated).select(names).filter { addsTopics && context.image.topics[$0] == nil }.sorted()
+            } catch {
+                client.close()
+                return admin.respond(MirrorReply(error))
+            }
+            if opensMirrors { topics += LinkedTopic.all(of: link.name, in: context.image).filter(\.state.phase.followsSource).map(\.name) }
+            context.checkExposure(of: updated, topics: topics, through: client) { blocker in
+                client.close()
+                guard let blocker else { return commit() }
+                _ = admin.mayProceed("update the link", of: link.name, topics: [], [blocker], isDryRun: false)
+            }
         }
     }
 
@@ -263,11 +284,23 @@ struct LinkSetup {
                 throw MirrorReply(.requestTimedOut, "the link was changed meanwhile")
             }
             let ended = MirrorChange.setTopics(returning.map { ($0.record.id, $0.state.entering(.promoted)) })
-            return mirrors.map { .deleteTopic(id: $0.record.id) } + [.mirror(ended), .mirror(.deleteLink(name))]
+            let deletions: [MetadataCommand] = mirrors.map { .deleteTopic(id: $0.record.id) }
+            return deletions + [.mirror(ended), .mirror(.deleteLink(name))] + Self.withdrawConsent(of: name, in: image)
         } then: {
             let warnings = ImportRemedies.adapt(findings, to: target.link)
             admin.respond(MirrorReply(.none, "deleted \(subject)", topics: mirrors.map(\.name), findings: warnings))
         }
+    }
+
+    /// A later link of the same name must not inherit the consent.
+    private static func withdrawConsent(of link: String, in image: MetadataImage) -> [MetadataCommand] {
+        let key = BrokerConfigs.mirrorOpenAccessLinks
+        let consents = key.value(in: image.brokerConfigs[MetadataImage.clusterDefaults] ?? [:])
+        guard consents.contains(link) else { return [] }
+        let others = consents.filter { $0 != link }.joined(separator: ",")
+        return [
+            .setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: key.name, value: others.isEmpty ? nil : others)])
+        ]
     }
 }
 

@@ -11,6 +11,8 @@ import Quotas
 
 /// Decides how a link's copies of ACLs and quotas change. It never touches an entry that the link has not created.
 struct AccessPlan: Sendable {
+    static let limitReached = "the limit of \(MetadataImage.aclsMax) ACLs is reached"
+
     let link: String
 
     /// The ACL with which `martlet mirror fence` stops the writes to a topic of the source.
@@ -35,7 +37,7 @@ struct AccessPlan: Sendable {
         let removed = Set(image.mirrors.ledger(of: link).acls).subtracting(valid).filter { !Self.namesMovedTopic($0, in: image) }.sorted()
         var commands: [MetadataCommand] = []
         if image.acls.count + added.count > MetadataImage.aclsMax {
-            reasons.append("the limit of \(MetadataImage.aclsMax) ACLs is reached")
+            reasons.append(Self.limitReached)
         } else if !added.isEmpty {
             commands += [.mirror(.own(link: link, acls: added, quotas: [], isOwned: true)), .addRules(added)]
         }
@@ -85,8 +87,19 @@ final class AccessFollower {
         }
 
         func deny(_ error: ErrorCode, remedy: String) { omit(.blocker, "the source responds with \(error)", remedy: remedy) }
+
+        /// - Parameter result: why some are not copied.
+        func end(_ result: Result<[String], MirrorReply>) {
+            switch result {
+            case .failure(let error): omit(.warning, error.message)
+            case .success([]): done([])
+            case .success(let reasons): omit(.warning, "\(reasons.count) of them, because \(Phrase.list(reasons, shown: 3))")
+            }
+        }
     }
 
+    /// Whether the last round has failed to bring this cluster's copies of the ACLs up to date.
+    private(set) var lacksAcls = true
     private var omissions: [MirrorFinding] = []
     private var lastExposure: MirrorFinding?
     private let source: LinkSource
@@ -105,6 +118,7 @@ final class AccessFollower {
             omissions = $0.flatMap { $0 }
             done(context.limits.accessInterval)
         }
+        lacksAcls = source.link?.addsTopics != false
         guard context.isController, let link = source.link, link.addsTopics else {
             omissions = []
             lastExposure = nil
@@ -129,10 +143,17 @@ final class AccessFollower {
             let report = Report(subject: "ACLs", code: .aclsNotCopied, done: done)
             switch result {
             case .failure(let failure): report.omit(.warning, "\(failure)")
-            case .success(.noAuthorizer): done([])
+            case .success(.noAuthorizer):
+                lacksAcls = false
+                done([])
             case .success(.hidden(let code)):
                 report.deny(code, remedy: "On the source, allow the link's user Describe on the cluster. Or give the link --no-acls")
-            case .success(.listed(let acls)): apply(report) { $0.decide(acls: acls, in: $1) }
+            case .success(.listed(let acls)):
+                let plan = AccessPlan(link: source.name)
+                context.decide({ plan.decide(acls: acls, in: $0) }) { [self] result in
+                    if case .success(let reasons) = result { lacksAcls = reasons.contains(AccessPlan.limitReached) }
+                    report.end(result)
+                }
             }
         }
     }
@@ -147,9 +168,12 @@ final class AccessFollower {
                 report.deny(response.errorCode, remedy: "On the source, allow the link's user DescribeConfigs on the cluster")
             case .success(let response):
                 let (quotas, unknown) = Self.quotas(in: response)
-                apply(report) { plan, image in
+                let plan = AccessPlan(link: source.name)
+                context.decide { image -> MetadataDecision<[String]> in
                     let decision = plan.decide(quotas: quotas, in: image)
                     return MetadataDecision(decision.commands, decision.value + unknown)
+                } done: {
+                    report.end($0)
                 }
             }
         }
@@ -171,17 +195,6 @@ final class AccessFollower {
             }
         }
         return (quotas, unknown)
-    }
-
-    private func apply(_ report: Report, _ decide: @escaping @Sendable (AccessPlan, MetadataImage) -> MetadataDecision<[String]>) {
-        let plan = AccessPlan(link: source.name)
-        context.decide({ decide(plan, $0) }) { result in
-            switch result {
-            case .failure(let error): report.omit(.warning, error.message)
-            case .success([]): report.done([])
-            case .success(let reasons): report.omit(.warning, "\(reasons.count) of them, because \(Phrase.list(reasons, shown: 3))")
-            }
-        }
     }
 
     private func findMissingUsers(done: @escaping Done) {

@@ -2,7 +2,9 @@ import Authorization
 import ClusterMetadata
 import Environment
 import Gateway
+import HashTreeCollections
 import KafkaProtocol
+import Mirror
 import PeerCalls
 
 /// Decides whether a link opens its source's topics to clients that the source denies. The link reads and writes there as its own user,
@@ -22,10 +24,14 @@ struct LinkExposure {
     /// - Parameter consents: the links in `mirror.open.access.links`.
     func finding(link: String, topics: [String], source: SourceAcls, consents: [String]) -> MirrorFinding? {
         guard !consents.contains(link), let (cause, remedy) = cause(topics: topics, source: source) else { return nil }
-        let setting = "\(BrokerConfigs.mirrorOpenAccessLinks.name)=\((consents + [link]).joined(separator: ","))"
         return MirrorFinding(
             .accessOpened, "clients that the source denies can use its topics through this cluster: \(cause)",
-            remedy: "\(remedy). To accept that instead, run `martlet cluster configure \(setting)`")
+            remedy: "\(remedy). To accept that instead, run `\(Self.consent(to: link, besides: consents))`")
+    }
+
+    /// The command that consents.
+    static func consent(to link: String, besides others: [String]) -> String {
+        "martlet cluster configure \(BrokerConfigs.mirrorOpenAccessLinks.name)=\((others + [link]).joined(separator: ","))"
     }
 
     private func cause(topics: [String], source: SourceAcls) -> (cause: String, remedy: String)? {
@@ -49,14 +55,32 @@ struct LinkExposure {
         for rule in missing where settings.copiesAcls { here.insert(rule) }
         for rule in wanted { there.insert(rule) }
         // Kafka does not report `allow.everyone.if.no.acl.found`, so the source counts as denying by default.
-        let open = opened(
-            topics, to: rights(of: Self.stranger, under: authorization, by: here),
-            beyond: rights(of: Self.stranger, under: Authorizer.Settings(), by: there))
-        guard !open.isEmpty else { return nil }
-        return (
-            "every user here may use \(Phrase.list(open)), which no ACL of the source allows",
-            "Remove the ACLs for all users here, and `allow.everyone.if.no.acl.found`"
-        )
+        var remote = Authorizer(Authorizer.Settings())
+        var local = Authorizer(authorization)
+        func gained(_ topics: [String], by principal: Name, at address: String) -> [String] {
+            opened(
+                topics, to: local.rights(of: principal, at: address, by: here, version: 0),
+                beyond: remote.rights(of: principal, at: address, by: there, version: 0))
+        }
+        if case let open = gained(topics, by: Self.stranger, at: ""), !open.isEmpty {
+            return (
+                "every user here may use \(Phrase.list(open)), which no ACL of the source allows",
+                "Remove the ACLs for all users here, and `allow.everyone.if.no.acl.found`"
+            )
+        }
+        for rule in acls.inOrder where rule.permission == .allow && rule.resource.type == .topic {
+            guard !authorization.superUsers.contains(rule.principal) else { continue }
+            // The first address of a range stands for all of it.
+            let address = rule.host.text == "*" ? "" : String(rule.host.text.prefix { $0 != "/" })
+            let principal = rule.principal == AccessRule.everybody ? Self.stranger : rule.principal
+            let open = gained(topics.filter(rule.resource.covers), by: principal, at: address)
+            guard !open.isEmpty else { continue }
+            return (
+                "\(rule.principal.text) may use \(Phrase.list(open)) here, which no ACL of the source allows",
+                "Allow that on the source too, or narrow this ACL here: \(rule)"
+            )
+        }
+        return nil
     }
 
     private func rights(of principal: Name, under settings: Authorizer.Settings?, by acls: AccessRules) -> Rights {
@@ -83,10 +107,27 @@ struct LinkExposure {
 extension LinkContext {
     /// What the link opens to clients that its source denies, unless the operator has consented.
     func exposure(of link: MirrorLink, topics: [String], source: SourceAcls) -> MirrorFinding? {
+        var acls = image.acls
+        // The link's own copies follow the source.
+        for rule in image.mirrors.ledger(of: link.name).acls where link.settings.copiesAcls { acls.remove(rule) }
         let exposure = LinkExposure(
-            settings: link.settings, authorization: node.authorization(in: image).flatMap { $0.isTrial ? nil : $0 }, acls: image.acls,
+            settings: link.settings, authorization: node.authorization(in: image).flatMap { $0.isTrial ? nil : $0 }, acls: acls,
             admitsAnonymous: (node.security?.listeners ?? []).contains { !$0.protection.authenticates })
         return exposure.finding(link: link.name, topics: topics, source: source, consents: openAccessLinks)
+    }
+
+    /// - Parameter done: gets a blocker if the link would open these topics, or if the source cannot tell.
+    func checkExposure(of link: MirrorLink, topics: [String], through client: SourceClient, done: @escaping (MirrorFinding?) -> Void) {
+        guard !topics.isEmpty, !openAccessLinks.contains(link.name) else { return done(nil) }
+        SourceAcls.read(from: client) { [self] result in
+            switch result {
+            case .failure(let failure): done(SourceAcls.unreadable(failure))
+            case .success(let acls):
+                var finding = exposure(of: link, topics: topics, source: acls)
+                finding?.severity = .blocker
+                done(finding)
+            }
+        }
     }
 
     var openAccessLinks: [String] { gateway.cluster.settings[BrokerConfigs.mirrorOpenAccessLinks] }

@@ -4,6 +4,7 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 import Mirror
+import PeerCalls
 
 /// What a source reports about its ACLs.
 enum SourceAcls: Sendable {
@@ -41,6 +42,10 @@ enum SourceAcls: Sendable {
                 done(.success(.listed(acls)))
             }
         }
+    }
+
+    static func unreadable(_ failure: SourceFailure) -> MirrorFinding {
+        MirrorFinding(.sourceUnavailable, "the source's ACLs cannot be read: \(failure)")
     }
 
     /// The ACLs that this cluster can store, and why it cannot store the others.

@@ -90,13 +90,15 @@ final class TopicFollower {
     /// The topics whose settings the next round reads in any case.
     var urgent: Set<String> = []
     private let source: LinkSource
+    private let access: AccessFollower
     private let accessJob: RecurringJob
     private var skipped: [String: [MirrorFinding]] = [:]
     private var decided: [String: [MirrorFinding]] = [:]
     private var cursor = ""
 
-    init(_ source: LinkSource, accessJob: RecurringJob) {
+    init(_ source: LinkSource, access: AccessFollower, accessJob: RecurringJob) {
         self.source = source
+        self.access = access
         self.accessJob = accessJob
     }
 
@@ -131,7 +133,16 @@ final class TopicFollower {
                     let topics = (new + changed)[...]
                     guard link.settings.copiesAcls, !new.isEmpty else { return apply(topics, done: finish) }
                     // A topic that arrived before its ACLs would be open to users whom they deny.
-                    accessJob.runSoon { [self] in apply(topics, done: finish) }
+                    accessJob.runSoon { [self] in
+                        guard access.lacksAcls, !context.openAccessLinks.contains(link.name) else { return apply(topics, done: finish) }
+                        for topic in new {
+                            let text = "topic \(topic.name) is not copied until the source's ACLs are"
+                            let remedy = "See why they are not in `martlet mirror status \(link.name)`"
+                            skipped[topic.name] = [MirrorFinding(.topicRejected, text, remedy: remedy)]
+                        }
+                        backlog = []
+                        apply(changed[...], done: finish)
+                    }
                 }
             }
         }

@@ -4,6 +4,7 @@ import ClusterMetadata
 import ClusterTools
 import Environment
 import KafkaClient
+import KafkaProtocol
 import NodeConfig
 import PeerCalls
 
@@ -13,8 +14,9 @@ struct CreateMirror: AsyncParsableCommand {
         discussion: """
             Records keep their offsets. New topics that match are mirrored too. Until promotion, writes are forwarded to the source.
 
-            The link copies the source's ACLs. It is refused if clients that the source denies could use the topics through this \
-            cluster, unless the cluster setting mirror.open.access.links names it.
+            The link copies the source's ACLs. If some apply to more than its topics and groups, you must choose --acls or --no-acls. \
+            It is refused if clients that the source denies could use the topics through this cluster, \
+            unless the cluster setting mirror.open.access.links names it.
 
             With ACLs on the source, the link's user needs Read and DescribeConfigs on the topics, and Describe on the cluster and on all \
             topics, groups and transactional ids. Forwarding needs Write on the topics, and Delete for Kafka Streams' repartition \
@@ -51,8 +53,19 @@ struct CreateMirror: AsyncParsableCommand {
         settings.copiesQuotas = given.copiesQuotas ?? settings.copiesQuotas
         settings.forwardsWrites = given.forwardsWrites ?? settings.forwardsWrites
         settings.bytesPerSecond = given.bytesPerSecond ?? settings.bytesPerSecond
-        try await output.run(
-            .create(link: link, settings: settings, isDryRun: dryRun), on: cluster, isDryRun: dryRun, next: "omit --dry-run")
+        let isImplied = settings.copiesAcls && given.copiesAcls == nil
+        let reply = try await cluster.withClient { [settings] client in
+            let admin = MirrorAdminClient(client)
+            if isImplied {
+                var trial = try await admin.perform(.create(link: link, settings: settings, isDryRun: true))
+                if let index = trial.findings.firstIndex(where: { $0.code == "acls-beyond-link" }) {
+                    trial.findings[index].severity = .blocker
+                    return MirrorReply(.policyViolation, "cannot create the link without --acls or --no-acls", findings: trial.findings)
+                }
+            }
+            return try await admin.perform(.create(link: link, settings: settings, isDryRun: dryRun))
+        }
+        try output.show(reply, isDryRun: dryRun, next: "omit --dry-run")
     }
 }
 
@@ -100,7 +113,9 @@ struct MirrorLinkOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Copy the offsets of these groups; may be repeated. Default: all.", valueName: "regex")) var groups:
         [String] = []
     @Option(help: ArgumentHelp("Leave out these groups; may be repeated.", valueName: "regex")) var excludeGroups: [String] = []
-    @Flag(inversion: .prefixedNo, help: "Copy the source's ACLs. A new link does so by default.") var acls: Bool?
+    @Flag(
+        inversion: .prefixedNo,
+        help: "Copy all of the source's ACLs. A new link does so by default, if they concern only its topics and groups.") var acls: Bool?
     @Flag(inversion: .prefixedNo, help: "Copy the source's client quotas.") var quotas: Bool?
     @Flag(inversion: .prefixedNo, help: "Reject writes until promotion, instead of forwarding them.") var readOnly: Bool?
     @Option(help: ArgumentHelp("Copy at most this much a second, such as 50MiB; 0 for no limit.", valueName: "bytes")) var rate: String?

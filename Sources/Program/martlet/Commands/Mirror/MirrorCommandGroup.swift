@@ -44,6 +44,10 @@ struct MirrorOutput: ParsableArguments {
         next: String = "add --execute"
     ) async throws {
         let reply = try await cluster.withClient { try await MirrorAdminClient($0).perform(operation) }
+        try show(reply, isDryRun: isDryRun, next: next)
+    }
+
+    func show(_ reply: MirrorReply, isDryRun: Bool, next: String) throws {
         let error = reply.code.isNone ? nil : reply.code.name
         if isJSON {
             try Console.json(
