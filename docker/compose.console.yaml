@@ -27,7 +27,11 @@ services:
     command:
       - |
         umask 077
-        [ -s /tls/admin.token ] || openssl rand -hex 16 >/tls/admin.token
+        # compose.secure.yaml may create the token at the same time. ln never replaces a file.
+        rm -f /tls/admin.token.console
+        openssl rand -hex 16 >/tls/admin.token.console
+        ln /tls/admin.token.console /tls/admin.token 2>/dev/null || [ -s /tls/admin.token ]
+        rm /tls/admin.token.console
     volumes: ["tls:/tls"]
   martlet-1:
     <<: *node

@@ -35,6 +35,8 @@ services:
     command:
       - |
         umask 077
+        # A store from 0.8.0 may still be running, with that release's default.
+        [ -s generated ] || [ -z "$$(ls -A /archive)" ] || echo martlet-secret >generated
         [ -s generated ] || cat /proc/sys/kernel/random/uuid >generated
         secret=$${ARCHIVE_SECRET:-$$(<generated)}
         printf '[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n' "$$ARCHIVE_KEY" "$$secret" >credentials.new
@@ -45,7 +47,7 @@ services:
       ARCHIVE_KEY: ${ARCHIVE_KEY:-martlet}
       ARCHIVE_SECRET: ${ARCHIVE_SECRET:-}
     # The image's working directory, in which its user may write.
-    volumes: ["store-keys:/var/lib/martlet"]
+    volumes: ["store-keys:/var/lib/martlet", "archive:/archive:ro"]
 
   seaweedfs:
     # Older brokers can deadlock while a topic has no publisher, as when a node restarts.

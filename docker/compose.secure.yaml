@@ -38,7 +38,11 @@ services:
       - |
         umask 077
         for file in /tls/admin.password /tls/admin.token; do
-          [ -s $$file ] || openssl rand -hex 16 >$$file
+          # compose.console.yaml may create the token at the same time. ln never replaces a file.
+          rm -f $$file.secure
+          openssl rand -hex 16 >$$file.secure
+          ln $$file.secure $$file 2>/dev/null || [ -s $$file ]
+          rm $$file.secure
         done
         # Prometheus runs as another user, and must not mount the keys.
         install -m 644 /tls/admin.token /tls/ca/admin.token

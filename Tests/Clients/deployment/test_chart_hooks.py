@@ -219,10 +219,12 @@ def test_the_consents_of_the_last_chart_count_as_used(hooks: Hooks) -> None:
     hooks.set_running(running, [running] * 3)
     hooks.api.resources["secrets/martlet-ledger"] = {"data": {"allowSecurityDowngrade": base64.b64encode(b"true").decode()}}
     assert "allowSecurityDowngrade=again" in hooks.refusal(hooks.release(allowSecurityDowngrade=True))
-    assert not hooks.refusal(hooks.release(auth=auth(), allowSecurityDowngrade=True), "configure")
-    assert "allowSecurityDowngrade=again" in hooks.refusal(hooks.release(allowSecurityDowngrade=True))
-    used = base64.b64decode(hooks.api.resources["secrets/martlet-ledger"]["data"]["allowSecurityDowngrade"])
-    assert used == b"always", "the word with which that chart's rollback hook consents"
+    # An upgrade that fails does not reach the second hook.
+    for hook in ("prepare", "configure"):
+        assert not hooks.refusal(hooks.release(auth=auth(), allowSecurityDowngrade=True), hook)
+        used = base64.b64decode(hooks.api.resources["secrets/martlet-ledger"]["data"]["allowSecurityDowngrade"])
+        assert used == b"always", "the word with which that chart's rollback hook consents"
+        assert "allowSecurityDowngrade=again" in hooks.refusal(hooks.release(allowSecurityDowngrade=True))
 
 
 def test_an_upgrade_denies_nothing_before_helm_has_applied_it(hooks: Hooks, secured: Node) -> None:

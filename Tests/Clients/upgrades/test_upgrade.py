@@ -2,6 +2,7 @@
 
 import contextlib
 import fcntl
+import json
 import pathlib
 import re
 import signal
@@ -103,7 +104,12 @@ def test_a_disruptive_or_incomplete_upgrade_is_reported(new_cluster: Callable[..
     assert "exited with status 7" in upgrade.run("--allow-outage", "--command", "exit 7", status=1)
     assert "has not restarted" in upgrade.run("--allow-outage", "--command", "true", "--patience", "2", status=1)
     (upgrade.directory / "my compose.yaml").touch()
-    upgrade.program("docker", '[ "$1 $2 $4" = "compose --file up" ] && [ -f "$3" ] && restart-node "${8#martlet-}"')
+    needs = {"keys": {"condition": "service_completed_successfully"}, "store": {"condition": "service_started"}}
+    (upgrade.directory / "project").write_text(json.dumps({"services": {"martlet-1": {"depends_on": needs}, "keys": {}, "store": {}}}))
+    steps = 'config) cat project;; run) [ "$8" = keys ] && mv wanted keys;; up) [ -f keys ] && restart-node "${8#martlet-}";; *) false'
+    upgrade.program("docker", f'[ "$1 $2" = "compose --file" ] && [ -f "$3" ] && case $4 in {steps};; esac')
+    assert "no node was restarted" in upgrade.run("--allow-outage", "--compose", "my compose.yaml", status=1) and not upgrade.asked
+    (upgrade.directory / "wanted").touch()
     assert "activating" in upgrade.run("--allow-outage", "--compose", "my compose.yaml") and upgrade.asked == [1]
 
 

@@ -37,6 +37,7 @@ if is_connected; then
 fi
 
 # Up to here, the cluster has not changed.
+withdraw_old_consents
 prepare_access
 note_first_joiners
 each "$returning" admit

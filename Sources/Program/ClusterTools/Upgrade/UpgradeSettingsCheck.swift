@@ -15,8 +15,10 @@ package struct UpgradeSettingsCheck {
 
     package func requireStartable(_ nodes: [Int32]) async throws {
         var refused: [(refusal: AccessPolicy.Refusal, nodes: [Int32])] = []
+        var limitsAnonymous = false
         for node in nodes {
             guard let settings = try await settings(of: node) else { continue }
+            limitsAnonymous = limitsAnonymous || Self.limitsAnonymous(settings.compactMapValues { $0 })
             for refusal in try AccessPolicy(of: node, reported: settings).refusals {
                 if let index = refused.firstIndex(where: { $0.refusal == refusal }) {
                     refused[index].nodes.append(node)
@@ -25,11 +27,26 @@ package struct UpgradeSettingsCheck {
                 }
             }
         }
-        guard !refused.isEmpty else { return }
-        let lines = refused.map { "  node\($0.nodes.count == 1 ? "" : "s") \(UpgradeRun.list($0.nodes)): \($0.refusal)" }
-        throw CommandRefusal(
-            (["no node was restarted, because this release would not start with their settings:"] + lines
-                + ["Change the settings on these nodes, and repeat the command with --settings-fixed"]).joined(separator: "\n"))
+        var lines: [String] = []
+        if !refused.isEmpty {
+            lines.append("no node was restarted, because this release would not start with their settings:")
+            lines += refused.map { "  node\($0.nodes.count == 1 ? "" : "s") \(UpgradeRun.list($0.nodes)): \($0.refusal)" }
+            lines.append("Change the settings on these nodes, and repeat the command with --settings-fixed")
+        }
+        let unowned = limitsAnonymous ? try await UnownedCopies(client: client, note: note).find() : []
+        if !unowned.isEmpty {
+            lines.append("no node was restarted, because these have no owner, and this release would stop them:")
+            lines += unowned.map { "  \($0)" }
+            lines.append(
+                "Run each command as the user whose ACLs should apply. If User:ANONYMOUS has the permissions, add --settings-fixed")
+        }
+        if !lines.isEmpty { throw CommandRefusal(lines.joined(separator: "\n")) }
+    }
+
+    /// Whether ACLs apply to `User:ANONYMOUS`.
+    private static func limitsAnonymous(_ settings: [String: String]) -> Bool {
+        settings[BrokerConfigs.authorizerClassName.name, default: ""] != "" && settings[BrokerConfigs.authorizerTrial.name] != "true"
+            && !settings[BrokerConfigs.superUsers.name, default: ""].contains("User:ANONYMOUS")
     }
 
     /// Nil if the node does not respond. That stops the upgrade, unless an earlier run has left the node stopped.

@@ -28,7 +28,7 @@ extension OwnKey {
         "The token that requests to the admin port must present, except for health checks: Authorization: Bearer SECRET.")
     package static let adminTokenFile = Self(
         "admin.token-file", .file, allowed: "the path of a file",
-        "The file that holds admin.token. Safer than the flag, whose value every user on the machine can see. The file may change while the node runs."
+        "The file that holds admin.token. Safer than the flag, whose value is in the process list until the node hides it. The file may change while the node runs."
     )
     package static let adminSecurity = Self(
         "admin.security", .text("how"), allowed: "open, open-metrics, open-console, or unset",

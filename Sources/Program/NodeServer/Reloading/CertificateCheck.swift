@@ -105,7 +105,8 @@ extension CertificateCheck {
                 }
             }, generation: { peers.generation }, interval: .seconds(60),
             remedy: "put the CAs of all nodes' certificates into `tls.ca` on every node, or restore the previous certificate files. "
-                + "Replace a revoked certificate, with a new key")
+                + "Replace a revoked certificate, with a new key. "
+                + "If an upgrade caused this, start the previous release again, and replace the certificates of all nodes first")
     }
 
     /// Checks SeaweedMQ's brokers or filers. Their own connections explain a mismatch at startup.

@@ -38,12 +38,19 @@ struct RestartOptions: ParsableArguments {
         }
     }
 
+    private var serviceTemplate: String { service ?? "martlet-{id}" }
+
+    /// The Compose service of a node.
+    func service(of node: ClusterView.Broker) -> String {
+        serviceTemplate.replacing("{id}", with: "\(node.id)").replacing("{host}", with: node.address.host)
+    }
+
     /// The shell command, with the placeholders `{id}` and `{host}`.
     var template: String {
         if let command { return command }
         guard let ssh else {
             // Without --force-recreate a container whose image and settings are the same would stay as it is.
-            let up = ["up", "--detach", "--no-deps", "--force-recreate", service ?? "martlet-{id}"]
+            let up = ["up", "--detach", "--no-deps", "--force-recreate", serviceTemplate]
             return Self.line(["docker", "compose"] + compose.flatMap { ["--file", $0] } + up)
         }
         let steps = (install.map { [["sh", "-c", $0]] } ?? []) + [["systemctl", "restart", unit ?? "martlet"]]

@@ -89,6 +89,10 @@ struct UpgradeCluster: AsyncParsableCommand {
                 try entry.resume(earlier, chosen: chosen, all: all, fromStart: fromStart)
                 Console.line("resuming the upgrade in \(stateFile); nodes done: \(UpgradeRun.list(entry.progress.done))")
             }
+            if !restart.compose.isEmpty, !dryRun {
+                let services = chosen.compactMap(view.broker).map(restart.service(of:))
+                try ComposeSetup(files: restart.compose).run(for: services, show: Console.line)
+            }
             let rules = UpgradeCourse.Rules(patience: .seconds(patience), settleTime: .seconds(settle), allowsOutage: allowOutage)
             var run = UpgradeRun(
                 UpgradeCourse(nodes: chosen, progress: entry.progress, rules: rules), entry: entry, lines: lines, view: view,
