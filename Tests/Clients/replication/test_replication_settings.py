@@ -51,8 +51,12 @@ def start_loads(cluster: Cluster, replicas: int, *options: str) -> list[Load]:
 
 def await_writes(loads: list[Load]) -> None:
     """Until each producer has an acknowledgement from every partition, for a record that it has not sent yet."""
-    for load, sent in [(load, load.sent) for load in loads]:
-        until(f"{load.name} writes to all partitions", lambda load=load, sent=sent: len({p for n, (p, _) in list(load.acknowledged.items()) if n > sent}) == PARTITIONS)
+    marks = [(load, load.sent) for load in loads]
+
+    def has_written(load: Load, sent: int) -> bool:
+        return len({partition for n, (partition, _) in list(load.acknowledged.items()) if n > sent}) == PARTITIONS
+
+    until("the producers write to all partitions", lambda: all(has_written(*mark) for mark in marks))
 
 
 def produce(cluster: Cluster, topic: str, partition: int, acks: int = -1) -> int | None:

@@ -30,7 +30,7 @@ package final class InSyncCheck: Sendable {
     private struct State {
         /// Nil when all replicas have caught up.
         var progress: CatchUpProgress?
-        /// The replicas that the node had when its metadata caught up. A later one has missed nothing, and its leader reports it if it lags.
+        /// The replicas that the node had when its metadata caught up. A later one has missed nothing while the node was down.
         var inherited: Set<RaftGroupID>?
         var polledAt: Instant?
         var awaited: Set<NodeID> = []

@@ -86,7 +86,7 @@ final class LoneVoterWatch: CoreService {
         send(Array(requests.filter(image.admits).prefix(Self.requestsMax)))
     }
 
-    /// A lost disk never returns, so its replacement needs a leader whatever the topic's minimum is. The writes still wait for that minimum.
+    /// A lost disk never returns, so its replacement needs a leader whatever the topic's minimum is. Writes still obey that minimum.
     private func shouldLeaveOut(_ partner: VoterID, of replica: Replica, _ image: MetadataImage, at now: Instant) -> Bool {
         guard image.voter(on: partner.node) == partner else { return true }
         return context.engine.partition(replica.group)?.settings.allowsOneCopy == true && replica.isBlocked(by: partner, at: now)

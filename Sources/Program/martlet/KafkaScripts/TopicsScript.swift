@@ -1,3 +1,4 @@
+import enum ClusterMetadata.TopicConfigs
 import ClusterTools
 import KafkaClient
 import KafkaMessages
@@ -78,7 +79,7 @@ enum TopicsScript: KafkaScript {
                 "Topic: \(topic.name)\tTopicId: \(topic.id)\tPartitionCount: \(topic.partitions.count)\t"
                     + "ReplicationFactor: \(factors[topic])\tConfigs: \(overrides.joined(separator: ","))")
         }
-        let least = configs.first { $0.name == "min.insync.replicas" }?.value.flatMap { Int($0) } ?? 1
+        let least = configs.first { $0.name == TopicConfigs.minInSyncReplicas.name }?.value.flatMap { Int($0) } ?? 1
         func list(_ nodes: [Int32]) -> String { nodes.map(String.init).joined(separator: ",") }
         for partition in topic.partitions where !showsOnlyOverrides {
             let inSync = partition.inSync.count

@@ -55,7 +55,8 @@ final class ReplicationWorkload: SimulatedClient {
 
     init(index: Int, world: SimulatedWorld) {
         var random = SeededRandom(seed: world.seed ^ 0x5245_504C_4943_4153)
-        subjects = [(2, 1), (2, 1), (2, 2), (2, 3), (3, 1), (3, 2), (3, 3)].shuffled(using: &random).prefix(4).enumerated().map {
+        let drawn = [(2, 1), (2, 2), (2, 3), (3, 1), (3, 2)].shuffled(using: &random).prefix(2)
+        subjects = ([(2, 1), (3, 3)] + drawn).enumerated().map {
             Subject(number: $0, replicas: $1.0, minimum: $1.1, id: KafkaUUID.random(using: &random))
         }
         self.index = index
@@ -70,11 +71,7 @@ final class ReplicationWorkload: SimulatedClient {
         if finishing, finishedAt == nil { finishedAt = world.queue.now }
         for subject in subjects {
             guard let partition = image.partition(subject.name, 0) else {
-                if finishing {
-                    subject.isChecked = true
-                } else if image.featureLevel >= .loneVoters || random.chance(0.02) {
-                    create(subject, world)
-                }
+                if finishing { subject.isChecked = true } else { create(subject, world) }
                 continue
             }
             if subject.isChecked {
