@@ -1,4 +1,5 @@
 import ClusterMetadata
+import DisplayText
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -42,13 +43,14 @@ struct UnownedCopies {
 
     private static func line(for result: DescribeConfigsResponse.DescribeConfigsResult) -> String? {
         func value(_ key: String) -> String? { result.configs.first { $0.name == key && $0.value != "" }?.value }
-        let name = result.resourceName
+        let name = ShownName(result.resourceName)
         if let target = value(TopicConfigs.seaweedmqTopic.name), value(TopicConfigs.seaweedmqOwner.name) == nil {
-            return "the publication of topic \(name): run `martlet topics alter \(name) --config seaweedmq.topic=\(target)`"
+            let remedy = name.command("martlet topics alter", options: "--config seaweedmq.topic=\(target.shellWord)")
+            return "the publication of topic \(name): run `\(remedy)`"
         }
         guard let target = value(ShareDeliveryConfigs.deadLetterTopic.name), value(ShareDeliveryConfigs.deadLetterOwner.name) == nil
         else { return nil }
-        let group = "'" + name.replacing("'", with: #"'\''"#) + "'"
-        return "the dead letters of group \(group): run `martlet groups configure \(group) --dead-letter-topic \(target)`"
+        let remedy = name.command("martlet groups configure", options: "--dead-letter-topic \(target.shellWord)")
+        return "the dead letters of group \(name): run `\(remedy)`"
     }
 }
