@@ -43,6 +43,19 @@ import Testing
         }
     }
 
+    /// The producer cannot know that the consumer of an earlier transaction is the input of this one too.
+    @Test(arguments: [false, true]) func aTransactionWithoutOffsetsLeavesTheRewindToTheProgram(rewinds: Bool) async throws {
+        try await withInput { producer, consumer, shared in
+            try await producer.transaction(consuming: consumer) {}
+            try #expect(await pollOffsets(consumer) == [10])
+            shared.leader.withLock { $0.log.append(0) }
+            await #expect(throws: Mishap.self) { try await producer.transaction { () throws -> Void in throw Mishap() } }
+            if rewinds { await consumer.rewind() }
+            let expected: [Int] = rewinds ? [10, 11] : [11]
+            try #expect(await pollOffsets(consumer) == expected)
+        }
+    }
+
     @Test func aRejectedCommitRewindsTheConsumer() async throws {
         try await withInput { producer, consumer, shared in
             shared.leader.withLock { $0.endError = .producerFenced }

@@ -140,6 +140,16 @@ def test_avro_with_references_and_logical_types(shop: Shop) -> None:
     shop.check(topic, [shown, shown, "plain", "/wA="], "Avro")
 
 
+def test_a_value_that_fits_only_one_record_of_a_union_needs_no_name(shop: Shop) -> None:
+    def record(name: str, **fields: object) -> dict[str, object]:
+        return {"type": "record", "name": name, "fields": [{"name": field, "type": kind} for field, kind in fields.items()]}
+
+    union = [record("A", x=["string", {"type": "enum", "name": "E", "symbols": ["RED"]}], id="int"), record("B", x="string", id="string")]
+    topic, value = shop.topic(), {"event": {"x": "RED", "id": "s"}}
+    shop.write(topic, value, AvroSerializer(shop.client, json.dumps(record("Outer", event=union))))
+    shop.check(topic, [value], "Avro")
+
+
 def test_protobuf_from_text_and_from_descriptors_matches_the_reference_json(shop: Shop, tmp_path: pathlib.Path) -> None:
     protoc = [sys.executable, "-m", "grpc_tools.protoc", f"-I{PROTOS}", "--include_imports", f"-o{tmp_path / 'set'}", "shop/order.proto"]
     subprocess.run(protoc, check=True)

@@ -323,9 +323,93 @@ def test_a_signal_ends_the_wait_for_a_reader_and_keeps_its_progress(shell: Shell
     assert shell.values(*words) == ["2", "3", "4"]
 
 
+def piped(shell: Shell, words: list[str], script: bool = False) -> subprocess.Popen[bytes]:
+    """Starts `consume`, or Kafka's script, with the arguments from `reader`. Nothing reads its output ahead."""
+    command = shell.command("consume", *words)
+    if script:
+        command = ["kafka-console-consumer", "--bootstrap-server", shell.address, "--from-beginning", "--topic", *words[:3]]
+    return subprocess.Popen(command, executable=binary(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0)
+
+
+@pytest.mark.parametrize("script", [False, True])
+def test_a_rebalance_does_not_wait_for_a_slow_reader_to_take_a_whole_poll(shell: Shell, script: bool) -> None:
+    words = reader(shell, "--group", 400)
+    settings = {"group.id": words[0], "enable.auto.commit": False}
+    with piped(shell, [*words, "--follow"], script) as process, contextlib.closing(shell.client.consumer(**settings)) as other:
+        try:
+            assert process.stdout and process.stdout.read(9) == b"0\n"
+            joined: list[object] = []
+            other.subscribe([shell.topic()], on_assign=lambda _, places: joined.append(places))
+            taken = [0]
+            while not joined:
+                other.poll(0.2)
+                taken.append(int(process.stdout.read(9)))
+                assert len(taken) < 100, "the rebalance still waits"
+            taken += [int(process.stdout.read(9)) for _ in range(len(taken), 400)]
+            assert taken == list(range(400))
+        finally:
+            process.kill()
+
+
+@pytest.mark.parametrize("script", [False, True])
+def test_a_closed_pipe_ends_the_wait_for_new_records(shell: Shell, script: bool) -> None:
+    words = reader(shell, "--group", 1)
+    with piped(shell, [*words, "--follow"], script) as process:
+        try:
+            assert process.stdout and process.stdout.read(9) == b"0\n"
+            process.stdout.close()
+            assert process.wait(DEADLINE) == (0 if script else -signal.SIGPIPE)
+        finally:
+            process.kill()
+    assert shell.values(*words) == []
+
+
+@pytest.mark.parametrize("values", [(0, 1, 2, 3), (0, 1, 2, 3, 1)])
+def test_a_filter_commits_nothing_after_the_last_record_that_a_closed_pipe_gave(shell: Shell, values: tuple[int, ...]) -> None:
+    topic = shell.topic(texts(*values))
+    with piped(shell, [topic, "--group", topic, "--contains", "1"]) as process:
+        assert process.stdout and process.stdout.read(9) == b"1\n"
+        process.stdout.close()
+        assert process.wait(DEADLINE) == -signal.SIGPIPE
+    assert shell.values(topic, "--group", topic) == [str(value) for value in values[2:]]
+
+
+@pytest.mark.parametrize("script", [False, True])
+def test_a_signal_in_the_middle_of_a_record_is_an_error(shell: Shell, script: bool) -> None:
+    topic = shell.topic(texts("x" * 10_000))
+    words = [topic, "--group", topic]
+    with piped(shell, [*words, "--follow"], script) as process:
+        assert process.stdout and process.stderr and process.stdout.read(1) == b"x"
+        process.terminate()
+        assert process.wait(DEADLINE) == 1 and b"is incomplete" in process.stderr.read()
+    assert shell.values(*words) == ["x" * 10_000]
+
+
+def test_a_share_group_has_its_own_isolation_level(shell: Shell) -> None:
+    words = reader(shell, "--share-group", 2)
+    for level in ("read_committed", "read_uncommitted"):
+        assert "share.isolation.level" in shell.failure("consume", *words, "--isolation", level)
+    [advice] = re.findall("delivers aborted records too. `martlet (.*)`", shell.run("consume", *words, "-n", "1").stderr.decode())
+    shell.out(*advice.replace("GROUP", words[0]).split())
+    done = shell.run("consume", *words, "-n", "1")
+    assert (done.stdout, done.stderr) == (b"1\n", b"")
+
+
+def test_a_reader_that_slows_down_keeps_the_locks_of_its_jobs(new_node: Callable[..., Node]) -> None:
+    shell = Shell(new_node({"group.share.min.record.lock.duration.ms": 1000}))
+    topic = shell.topic(*[texts(*range(start, start + 1000)) for start in (0, 1000, 2000)])
+    shell.out("groups", "configure", topic, "--config=share.auto.offset.reset=earliest", "--config=share.record.lock.duration.ms=2000")
+    with piped(shell, [topic, "--share-group", topic]) as process:
+        assert process.stdout
+        first = b"".join(process.stdout.read(9) for _ in range(1200))
+        time.sleep(4)
+        rest, said = process.communicate(timeout=DEADLINE)
+    assert sorted(map(int, (first + rest).split())) == list(range(3000)) and b"delivered again" not in said
+
+
 def test_a_slow_reader_keeps_the_locks_of_its_jobs(new_node: Callable[..., Node]) -> None:
     shell = Shell(new_node({"group.share.min.record.lock.duration.ms": 1000}))
-    words = reader(shell, "--share-group", 3, "share.record.lock.duration.ms=2000")
+    words = reader(shell, "--share-group", 3, "share.record.lock.duration.ms=2000", "share.isolation.level=read_committed")
     with subprocess.Popen(shell.command("consume", *words), stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0) as process:
         assert process.stdout and process.stdout.read(2) == b"0\n"
         time.sleep(4)

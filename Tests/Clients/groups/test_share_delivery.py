@@ -1,7 +1,6 @@
 """Delivery to share groups through a single address, with transactions, ACLs and quotas, and its metrics."""
 
 import time
-import urllib.request
 from collections.abc import Callable
 
 import pytest
@@ -9,6 +8,7 @@ from confluent_kafka import KafkaException, Producer, ShareConsumer
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
 from harness.acls import ALICE, CONFIG, acls, add_users
+from harness.admin import Metrics
 from harness.cluster import Cluster
 from harness.node import Node, free_ports
 from harness.records import fresh
@@ -27,8 +27,7 @@ def new_queue(node: Node, *settings: str, partitions: int = 1) -> str:
 
 def total(nodes: list[Node], metric: str, label: str) -> int:
     """The sum of the samples of a share group metric that have a label value."""
-    pages = [urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics", timeout=DEADLINE).read().decode() for node in nodes]
-    lines = "".join(pages).splitlines()
+    lines = "".join(Metrics(node).text for node in nodes).splitlines()
     return sum(int(line.split()[-1]) for line in lines if line.startswith(f"martlet_share_group_{metric}{{") and f'"{label}"' in line)
 
 

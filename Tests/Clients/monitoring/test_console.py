@@ -641,7 +641,7 @@ def test_a_share_group_shows_its_unfinished_records_and_redrives_dead_letters(pa
     press(page, "Preview")
     press(page, "Redrive 1 record")
     expect(rows(page, "Unfinished records")).to_have_count(2)
-    assert run("consume", name, "--share-group", name, "--max", "1") == "3\n"
+    assert run("consume", name, "--share-group", name, "--max", "1").splitlines()[0] == "3"
     run("groups", "delete", name)
     run("topics", "delete", name, f"dlq.{name}")
 

@@ -175,6 +175,17 @@ extension SeededRandom {
                 == #"field e: an object fits both shop.Placed and shop.Cancelled: name the branch, as in {"shop.Cancelled": ...}"#)
     }
 
+    @Test func anAmbiguityInABranchThatDoesNotFitIsIgnored() throws {
+        let doubtful = "['string',{'type':'enum','name':'E','symbols':['RED']}]"
+        let first = "{'type':'record','name':'A','fields':[{'name':'x','type':\(doubtful)},{'name':'id','type':'int'}]}"
+        let second = "{'type':'record','name':'B','fields':[{'name':'x','type':'string'},{'name':'id','type':'string'}]}"
+        let schema = try parsed(.avro, "[\(first),\(second)]")
+        let payload: [UInt8] = [2, 6, 0x52, 0x45, 0x44, 2, 0x73]
+        #expect(try check(payload, schema, "") == quoted("{'x':'RED','id':'s'}"))
+        let error = failure { try schema.encode(json: ArraySlice(quoted("{'x':'RED','id':1}").utf8)) }
+        #expect(error?.description.contains("fits both string and E") == true)
+    }
+
     @Test(arguments: ["\n", "\r\n", "\r"]) func aCommentEndsWithAnyLineEnd(end: String) throws {
         let lines = ["syntax='proto3';", "message A {} // first", "message B {}"]
         #expect(try parsed(.protobuf, lines.joined(separator: end)).canonicalText.contains("message B"))

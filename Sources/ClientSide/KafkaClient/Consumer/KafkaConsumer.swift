@@ -113,6 +113,18 @@ public actor KafkaConsumer {
         return records
     }
 
+    /// Counts as a poll for ``ConsumerOptions/pollIntervalMax``, for a caller that is still busy with the last poll's records.
+    ///
+    /// - Returns: false if the caller should commit and poll, because the group may be rebalancing. That poll returns to the committed
+    ///   offsets.
+    package func keepAlive() async throws(KafkaClientError) -> Bool {
+        guard let member else { return true }
+        await member.note(isPolling: false)
+        if try await member.isStable() { return true }
+        rewindAtNextPoll()
+        return false
+    }
+
     /// Commits offsets for the group.
     ///
     /// - Parameter offsets: the offsets of the next records to read; nil for the current ``positions``.

@@ -52,6 +52,9 @@ enum TransactionState {
 extension KafkaProducer {
     /// Runs `body` in a transaction, which is committed if it returns and aborted if it throws.
     ///
+    /// The producer knows only the consumers whose offsets `body` has sent. If `body` can throw before that, call
+    /// ``KafkaConsumer/rewind()`` after an error, or use ``transaction(consuming:isolation:_:)``.
+    ///
     /// - Throws: the error from `body` or the commit. If the abort fails too, such as with `PRODUCER_FENCED`, throws that error instead,
     ///   because the producer cannot continue.
     @discardableResult

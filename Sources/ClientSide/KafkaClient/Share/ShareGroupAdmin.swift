@@ -220,6 +220,18 @@ package struct GroupConfigAdmin: Sendable {
         try await client.configs(ConfigResource.group, group, about: "the settings of group \(group)", at: .controller)
     }
 
+    /// The group's `share.isolation.level`; nil if the user may not know.
+    package func isolationLevel() async throws(KafkaClientError) -> String? {
+        do throws(KafkaClientError) {
+            let all = try await client.configs(
+                ConfigResource.group, group, about: "the settings of group \(group)", at: .coordinator(group))
+            return all.first { $0.name == "share.isolation.level" }?.value
+        } catch {
+            guard error.code == .groupAuthorizationFailed else { throw error }
+            return nil
+        }
+    }
+
     /// Whether a setting of share groups is set for the group. False if the server has no share groups, or the user may not know.
     package func hasShareSettings() async throws(KafkaClientError) -> Bool {
         guard try await client.version(of: ShareGroupDescribeRequest.self, at: .coordinator(group)) != nil else { return false }

@@ -162,14 +162,18 @@ struct ConsoleConsumerScript: KafkaScript {
         var rest = records[...]
         do {
             if let pipe {
-                var isMember = true
-                for record in wanted where isMember {
+                try pipe.requireOpen()
+                var wantsMore = true
+                for record in wanted where wantsMore {
                     var output: [UInt8] = []
                     formatter.append(record, to: &output)
-                    try await pipe.handOver(ByteBuffer(bytes: output)) { [self] in
+                    let isTaken = try await pipe.handOver(ByteBuffer(bytes: output)) { [self] in
                         if Self.isInterrupted.load(ordering: .relaxed) { throw CancellationError() }
-                        if isMember { isMember = try await commit(consumer.positions(before: rest), consumer) }
+                        if wantsMore { wantsMore = try await commit(consumer.positions(before: rest), consumer) }
+                        if try await !consumer.keepAlive() { wantsMore = false }
+                        return wantsMore
                     }
+                    guard isTaken else { break }
                     rest.removeFirst()
                     printed += 1
                 }

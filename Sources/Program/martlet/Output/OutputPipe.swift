@@ -1,4 +1,5 @@
 import Foundation
+import KafkaClient
 import NIOCore
 
 /// Standard output as a pipe, for a command that commits or acknowledges what it prints.
@@ -35,10 +36,12 @@ final class OutputPipe {
 
     /// Returns when the reader has taken all of the record.
     ///
-    /// - Parameter checkpoint: is called about twice a second, to save the progress so far. It ends the wait by throwing.
-    /// - Throws: ``Console/Failure`` if the reader has closed the pipe before that.
-    func handOver(_ record: ByteBuffer, checkpoint: () async throws -> Void) async throws {
-        try await runIfDue(checkpoint)
+    /// - Parameter checkpoint: is called about twice a second, to save the progress so far. It returns whether to write more records,
+    ///   and ends the wait by throwing.
+    /// - Returns: false if the checkpoint declined before any of the record was written.
+    /// - Throws: ``Console/Failure`` if the reader has closed the pipe before that. A `CancellationError` leaves no partial record.
+    func handOver(_ record: ByteBuffer, checkpoint: () async throws -> Bool) async throws -> Bool {
+        guard try await runIfDue(checkpoint) else { return false }
         var rest = record
         while let page = rest.readBytes(length: min(rest.readableBytes, Self.pageBytes)), !page.isEmpty {
             if let failure = Console.failure(writing: Data(page)) { throw failure }
@@ -47,16 +50,21 @@ final class OutputPipe {
                 try await Task.sleep(for: pause)
                 pause = min(pause + pause, .milliseconds(20))
                 // A reader that keeps up is not interrupted with a record in the pipe.
-                if pause == .milliseconds(20) { try await runIfDue(checkpoint) }
+                guard pause == .milliseconds(20) else { continue }
+                do { _ = try await runIfDue(checkpoint) } catch is CancellationError where rest.readableBytes > 0 {
+                    throw KafkaClientError.invalid("interrupted: the last record in the output is incomplete, and will be delivered again")
+                }
             }
         }
+        return true
     }
 
-    private func runIfDue(_ checkpoint: () async throws -> Void) async throws {
-        guard ContinuousClock.now - lastCheckpoint >= Self.checkpointInterval else { return }
-        try await checkpoint()
+    private func runIfDue(_ checkpoint: () async throws -> Bool) async throws -> Bool {
+        guard ContinuousClock.now - lastCheckpoint >= Self.checkpointInterval else { return true }
+        let wantsMore = try await checkpoint()
         await Task.yield()
         lastCheckpoint = .now
+        return wantsMore
     }
 
     private func isEmptied() throws(Console.Failure) -> Bool {

@@ -43,22 +43,32 @@ struct AvroWriter {
     private mutating func write(_ value: JSONValue, as type: Int, depth: Int) throws {
         try FormatLimits.check(depth: depth)
         try budget.charge(value.string ?? value.literal ?? "")
+        var ambiguous: FormatError?
         switch (schema.types[type], value) {
         case (.union(let branches), _): try union(value, type, branches, depth: depth + 1)
         case (.record(let fields), .object(let members)): try record(members, fields, depth: depth + 1)
         case (.array(let item), .array(let items)):
             if !items.isEmpty { output.appendZigzag(items.count) }
-            for index in items.indices { try FormatError.inside("[\(index)]") { try write(items[index], as: item, depth: depth + 1) } }
+            for index in items.indices { try Self.part("[\(index)]", &ambiguous) { try write(items[index], as: item, depth: depth + 1) } }
             output.append(0)
         case (.map(let item), .object(let members)):
             if !members.isEmpty { output.appendZigzag(members.count) }
             for member in members {
                 try budget.charge(member.name)
                 appendSized(Array(member.name.utf8))
-                try FormatError.inside(".\(member.name)") { try write(member.value, as: item, depth: depth + 1) }
+                try Self.part(".\(member.name)", &ambiguous) { try write(member.value, as: item, depth: depth + 1) }
             }
             output.append(0)
         default: try scalar(value, as: type)
+        }
+        if let ambiguous { throw ambiguous }
+    }
+
+    /// Writes a part of a value. An ambiguity is set aside, because it matters only if the other parts fit too.
+    private static func part(_ step: @autoclosure () -> String, _ ambiguous: inout FormatError?, _ body: () throws -> Void) throws {
+        do { try body() } catch let error as FormatError {
+            guard error.isAmbiguous else { throw error.inside(step()) }
+            if ambiguous == nil { ambiguous = error.inside(step()) }
         }
     }
 
@@ -77,13 +87,15 @@ struct AvroWriter {
             throw FormatError("the schema has no such field").inside(".\(extra.name)")
         }
         defer { isInDefault = wasInDefault }
+        var ambiguous: FormatError?
         for field in fields {
-            try FormatError.inside(".\(field.name)") {
+            try Self.part(".\(field.name)", &ambiguous) {
                 guard let value = values[field.name] ?? field.defaultValue else { throw FormatError("it is missing, and has no default") }
                 isInDefault = wasInDefault || values[field.name] == nil
                 try write(value, as: field.type, depth: depth)
             }
         }
+        if let ambiguous { throw ambiguous }
     }
 
     /// Branches that could round a number, take a record for a map, or take text for base64 are tried last.

@@ -98,7 +98,8 @@ struct Consume: AsyncParsableCommand {
     @Option(
         name: [.long, .customLong("isolation-level")],
         help: ArgumentHelp(
-            "read_committed (the default) leaves out aborted records, and stops before an open transaction. read_uncommitted prints both.",
+            "read_committed (the default) leaves out aborted records, and stops before an open transaction. read_uncommitted prints both. "
+                + "--share-group follows the group's share.isolation.level instead.",
             valueName: "level"))
     var isolation: Isolation?
 
@@ -170,7 +171,7 @@ struct Consume: AsyncParsableCommand {
                 "--acknowledge release needs --max and excludes --follow, because each release counts towards the record's delivery "
                     + "limit. To only look at records, omit --share-group")
         }
-        if window.from != nil || isolation == .committed || readCommitted {
+        if window.from != nil || isolation != nil || readCommitted {
             throw ValidationError(
                 "a share group has its own start and isolation level: set share.auto.offset.reset or share.isolation.level with "
                     + "`martlet groups configure`")

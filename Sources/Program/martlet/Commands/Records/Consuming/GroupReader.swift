@@ -43,6 +43,7 @@ final class GroupReader: Sendable {
         let pipe = OutputPipe()
         do {
             while !isDone, !isInterrupted.load(ordering: .relaxed) {
+                try pipe?.requireOpen()
                 let polled = try await consumer.poll(wait: .milliseconds(200))
                 var isMember = true
                 let unprinted = try await printer.print(polled, through: pipe) { unprinted in
@@ -50,7 +51,8 @@ final class GroupReader: Sendable {
                     if isMember, offsets != committed { isMember = try await commit(offsets, consumer, isLast: false) }
                     if isMember { committed = offsets }
                     if isInterrupted.load(ordering: .relaxed) { throw CancellationError() }
-                    return isMember
+                    guard isMember else { return false }
+                    return try await consumer.keepAlive()
                 }
                 let offsets = await consumer.positions(before: unprinted)
                 // A partition has no position for a moment after its offset was out of range.

@@ -63,6 +63,9 @@ final class RecordPrinter {
         }
     }
 
+    /// How long a reader such as `head` gets to close the pipe, before the records that the filter skipped after its last one count.
+    private static let closingTime: Duration = .milliseconds(50)
+
     /// How many more records may be printed.
     private(set) var left: Int
     /// Nil without a filter.
@@ -115,8 +118,8 @@ final class RecordPrinter {
 
     /// Like ``print(_:)``, for a caller that commits the records. A record counts as printed when the reader has taken it from `pipe`.
     ///
-    /// - Parameter checkpoint: gets the records that are not printed yet, from time to time and before an error is thrown. It returns
-    ///   whether to print more.
+    /// - Parameter checkpoint: gets the records after the last printed one, from time to time and before an error is thrown. It
+    ///   returns whether to print more.
     func print(
         _ records: [ConsumerRecord], through pipe: OutputPipe?, checkpoint: (ArraySlice<ConsumerRecord>) async throws -> Bool
     ) async throws -> ArraySlice<ConsumerRecord> {
@@ -128,15 +131,27 @@ final class RecordPrinter {
         let hadUndecoded = selector?.firstUndecoded != nil
         do {
             while wantsMore, left > 0, !rest.isEmpty {
-                if selector != nil { rest = records[(try await selector?.firstMatch(in: rest) ?? records.endIndex)...] }
-                guard let record = rest.first else { break }
-                try write(try await prepare(record), to: &output)
-                try await pipe.handOver(output.take()) { wantsMore = try await checkpoint(rest) }
-                printed.append(rest.removeFirst())
+                var index = rest.startIndex
+                if selector != nil { index = try await selector?.firstMatch(in: rest) ?? records.endIndex }
+                guard index < records.endIndex else {
+                    if !printed.isEmpty { try await Task.sleep(for: Self.closingTime) }
+                    try pipe.requireOpen()
+                    rest = []
+                    break
+                }
+                try write(try await prepare(records[index]), to: &output)
+                let isTaken = try await pipe.handOver(output.take()) {
+                    if try await !checkpoint(rest) { wantsMore = false }
+                    return wantsMore
+                }
+                guard isTaken else { break }
+                printed.append(records[index])
+                rest = records[(index + 1)...]
                 left -= 1
             }
         } catch {
-            _ = try await checkpoint(rest)
+            // An interruption must not hide the error.
+            do { _ = try await checkpoint(rest) } catch is CancellationError {}
             throw error
         }
         try await decoding.notePrinted(printed[...])

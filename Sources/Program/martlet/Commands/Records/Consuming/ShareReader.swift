@@ -41,6 +41,12 @@ final class ShareReader: Sendable {
         var options = ShareConsumerOptions()
         options.retryTimeout = client.options.retryTimeout
         let isNew = try await client.describeGroups([group]).first?.exists == false
+        let isolation = try await GroupConfigAdmin(client, group: group).isolationLevel()
+        if isolation != "read_committed" {
+            Console.note(
+                "this share group \(isolation == nil ? "may deliver" : "delivers") aborted records too. "
+                    + "`martlet groups configure GROUP --config share.isolation.level=read_committed` leaves them out")
+        }
         let consumer = try KafkaShareConsumer(client, group: group, topics: topics, options: options)
         var isDone = false
         var lastRecord = ContinuousClock.now
@@ -54,7 +60,8 @@ final class ShareReader: Sendable {
         do {
             while !isDone, !isInterrupted.load(ordering: .relaxed) {
                 try pipe?.requireOpen()
-                let limit = isLimited || appetite < options.recordsMax ? min(appetite, printer.left) : nil
+                // Without a limit, the consumer acquires records ahead, and nothing would renew their locks.
+                let limit = isLimited || pipe != nil ? min(appetite, printer.left) : nil
                 let records = try await consumer.poll(wait: .milliseconds(200), limit: limit)
                 if records.isEmpty {
                     if follows { continue }
