@@ -130,16 +130,16 @@ final class ReplicationWorkload: SimulatedClient {
         let hash = PartitionModel.hash(batch.bytes)
         world.model(group).produced(hash, by: -1, sequence: -1, count: 1, isSentOnce: true)
         let entry = replica.last.next
-        let before = world.nodes.map { (key: $0.key, isRunning: $0.alive != nil) }
+        let before = world.nodes.map { (key: $0.key, isRunning: $0.alive != nil, voter: $0.voter) }
         let isAfterFaults = finishing
         core.engine.append(batch, to: group) { [unowned world, unowned replica, unowned environment = alive.environment] result in
             // A node that has crashed or lost power sends nothing.
             guard environment.crashReason == nil, !environment.simulatedDisk.isDead, case .success(let outcome) = result else { return }
             if isAfterFaults { subject.acknowledgedAfterFaults = true }
-            // A node that has stopped or started meanwhile may have stored the entry. One that has left the group may have deleted it.
+            // A node that has stopped or started meanwhile may have stored the entry, even on a disk that it has lost since.
             let copies = zip(world.nodes, before).count { node, before in
                 guard node.key == before.key, (node.alive != nil) == before.isRunning else {
-                    return replica.configuration.isVoter(node.voter)
+                    return [before.voter, node.voter].contains(where: replica.configuration.isVoter)
                 }
                 return Self.partition(group, on: node).map { $0.replica.last >= entry } ?? false
             }
