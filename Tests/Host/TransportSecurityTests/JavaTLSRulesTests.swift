@@ -192,14 +192,14 @@ import Testing
         #expect(try failures(of: "admin", trusting: "node") == [Self.untrusted])
     }
 
-    @Test func aRootThatIsNoCAServesOnlyAClusterThatRunsOnIt() throws {
+    @Test func aRootThatIsNoCAIssuesNothingEvenToItsOwnNodes() throws {
         try issue("root")
         try folder.shell("openssl x509 -req -in request -signkey root.key -extfile extensions -out root.pem")
         try issue("alice", by: "root")
         #expect(try failures(of: "alice", trusting: "root") == [Self.untrusted])
         let files = TLSFiles(certificate: folder.file("alice.pem"), key: folder.file("alice.key"), authorities: folder.file("root.pem"))
         let listener = try TLSMaterial(files).context(TLSPolicy(peerCertificate: .required)).native
-        #expect(failure(client: listener, server: listener) == nil)
+        #expect(failure(client: listener, server: listener) == Self.untrusted)
     }
 
     @Test(arguments: ["EC -pkeyopt ec_paramgen_curve:P-521", "ED25519"])

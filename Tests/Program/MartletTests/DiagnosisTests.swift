@@ -198,7 +198,7 @@ struct DiagnosisTests {
         let all = Diagnosis(single([member(2), member(3), member(1)]))
         #expect(all.isWell && all.note == nil && all.nodes.map(\.id) == [1, 2, 3] && all.nodes.allSatisfy { $0.answersInMs != nil })
         let one = Diagnosis(single([member(2), member(2)]))
-        #expect(one.isWell && one.note?.contains("node 1, 3 were not checked") == true)
+        #expect(one.findings.isEmpty && one.note?.contains("node 1, 3 were not checked") == true)
         #expect(one.lines.count { $0.contains("not asked") } == 2)
         #expect(kinds(single([member(1, hears: [2]), member(2, hears: [1])])) == [.nodeDown])
         #expect(kinds(single([member(1, hears: [2]), member(2), member(3)])) == [.nodesApart])

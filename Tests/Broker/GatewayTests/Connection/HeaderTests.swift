@@ -105,10 +105,14 @@ import Testing
         }
     }
 
-    @Test func aClientIDThatIsNotUTF8ClosesTheConnection() {
+    @Test func aClientIDThatOutgrowsKafkasStringsWhenItIsRepairedClosesTheConnection() {
         let fixture = ConnectionsFixture()
         var frame = ByteBuffer()
-        frame.writeBytes([0, 0, 0, 11, 0, 12, 0, 0, 0, 0, 0, 1, 0, 1, 0xFF])
+        let invalidBytes = 11_000
+        frame.writeInteger(Int32(10 + invalidBytes))
+        frame.writeBytes([0, 12, 0, 0, 0, 0, 0, 1])
+        frame.writeInteger(Int16(invalidBytes))
+        frame.writeRepeatingByte(0xFF, count: invalidBytes)
         fixture.connect().connection.received(frame, at: .origin)
         guard case .malformedHeader = fixture.server.closed.first?.reason else {
             Issue.record("not closed for its header")
