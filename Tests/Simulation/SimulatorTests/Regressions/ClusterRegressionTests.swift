@@ -80,7 +80,8 @@ import Testing
         // Without its voters the metadata cannot record the end of the reassignment.
         for id in voters { cluster.isolate(id) }
         try cluster.run(until: "the Raft group has removed the old replica") {
-            cluster.core(target)?.replication.replica(cluster.partition)?.configuration.voters.count == 1
+            let configuration = cluster.core(target)?.replication.replica(cluster.partition)?.configuration
+            return configuration?.voters.count == 1 && configuration?.isJoint == false
         }
         // The old replica concludes that it was removed when it hears of a leader in a later term. It must not adopt that term from a
         // rejected pre-vote.

@@ -140,15 +140,16 @@ struct RecoverGroups: AsyncParsableCommand {
 
     /// - Parameter unchecked: gets the reason for each node whose view is missing.
     private func leaderless(_ client: KafkaClient, unchecked: inout [String]) async throws -> [Place] {
-        var orphans = try await findOrphans(client, unchecked: &unchecked)
+        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        var orphans = try await findOrphans(client, account, unchecked: &unchecked)
         if !orphans.isEmpty {
             // An election, or replicas that have just caught up, must not look like a loss.
             try await Task.sleep(for: .milliseconds(1500))
-            orphans = try await findOrphans(client, unchecked: &unchecked).filter(Set(orphans).contains)
+            orphans = try await findOrphans(client, account, unchecked: &unchecked).filter(Set(orphans).contains)
         }
         let partitions = orphans.map { Place(name: Self.name(ofPartition: $0), isRecovered: false) }
         guard topic.isEmpty else { return partitions }
-        let shards = try await leaderlessShards(client, unchecked: &unchecked)
+        let shards = try await leaderlessShards(client, account, unchecked: &unchecked)
         guard shards > 0 else { return partitions }
         let problem = "no leader in \(shards.counting("shard"))"
         return [Place(name: "coordinators", isRecovered: false, problem: problem)] + partitions
@@ -156,12 +157,11 @@ struct RecoverGroups: AsyncParsableCommand {
 
     /// The most that any voter knows of. As with partitions, one node may still name a leader that has gone, and a node that does not vote
     /// may merely be cut off.
-    private func leaderlessShards(_ client: KafkaClient, unchecked: inout [String]) async throws -> Int {
+    private func leaderlessShards(_ client: KafkaClient, _ first: NodeAccount, unchecked: inout [String]) async throws -> Int {
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
-        let first = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
         if view.isSingleAddress { unchecked.append("a single-address listener shows only one node's view") }
         var counts: [Int] = []
-        for voter in first.metadataVoters where view.broker(voter) != nil {
+        for voter in first.metadataVoters where view.broker(voter) != nil && first.reaches(voter) {
             do throws(KafkaClientError) {
                 counts.append(try await client.connection(to: .node(voter)).account().shardsWithoutLeader)
             } catch {
@@ -172,11 +172,11 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     /// A node may still name a leader that has stepped down or lost its disk, so the partitions' in-sync replicas are asked too.
-    private func findOrphans(_ client: KafkaClient, unchecked: inout [String]) async throws -> [TopicPartition] {
+    private func findOrphans(_ client: KafkaClient, _ first: NodeAccount, unchecked: inout [String]) async throws -> [TopicPartition] {
         var partitions = try await selection(client)
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
         let replicas = Set(partitions.values.flatMap(\.inSync))
-        let nodes = view.brokers.map(\.id).filter { replicas.contains($0) }
+        let nodes = view.brokers.map(\.id).filter { replicas.contains($0) && first.reaches($0) }
         let request = MetadataRequest.with { $0.topics = nil }
         for (node, result) in await MergedListing(client).send(request, to: nodes) {
             switch result {
@@ -274,4 +274,9 @@ struct RecoverGroups: AsyncParsableCommand {
         }
         return place
     }
+}
+
+extension NodeAccount {
+    /// False for a node that is down. It stays listed for some seconds, but has no view to contribute.
+    fileprivate func reaches(_ other: Int32) -> Bool { other == node || hears?.contains(other) ?? true }
 }

@@ -180,7 +180,10 @@ final class ReplicationWorkload: SimulatedClient {
         let repaired = nodes.compactMap { node in Self.partition(record.group, on: node).map { (node: node.index, partition: $0) } }
             .filter { $0.partition.replica.configuration == members && $0.partition.highWatermark >= end && !$0.partition.isDamaged }
         if repaired.count == nodes.count, subject.acknowledgedAfterFaults {
-            for (node, partition) in repaired { try world.verify(partition, from: partition.logStart, on: node) }
+            // The scrubber may not have found the bad sectors yet.
+            for (node, partition) in repaired where node != world.bitRot?.victim {
+                try world.verify(partition, from: partition.logStart, on: node)
+            }
             if world.committed(.metadata).metadata.loneVoters[record.group] != nil { world.saw(.leftOutReplicaReturned) }
             subject.isChecked = true
         } else if waited > Self.patience.loss, isLost(record, subject, world) {

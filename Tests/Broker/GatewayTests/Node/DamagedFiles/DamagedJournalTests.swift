@@ -149,7 +149,7 @@ import Testing
 
     @Test func aNodeThatStillNamesALeaderWithoutAMajoritySaysThatThePartitionIsOffline() throws {
         let cluster = try start(nodes: 3)
-        let group = try cluster.createTopic("pair", on: [2, 3])
+        let group = try cluster.createTopic("pair", on: [2, 3], configs: ["min.insync.replicas": "2"])
         try cluster.write("one", to: group)
         try cluster.fixture.stop(cluster.replica(of: group, on: 2)?.leader?.node == NodeID(2) ? 3 : 2, checkpoints: false)
         try cluster.fixture.advance(by: .seconds(10))

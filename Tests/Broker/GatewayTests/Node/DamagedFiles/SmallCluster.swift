@@ -192,9 +192,15 @@ final class SmallCluster {
 
     /// - Returns: the Raft group of its only partition.
     @discardableResult
-    func createTopic(_ name: String, on replicas: [Int32]) throws -> RaftGroupID {
+    func createTopic(_ name: String, on replicas: [Int32], configs: KeyValuePairs<String, String> = [:]) throws -> RaftGroupID {
         var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, -1, -1) }
         topic.assignments = [.with { $0.brokerIds = replicas }]
+        topic.configs = configs.map { name, value in
+            .with {
+                $0.name = name
+                $0.value = value
+            }
+        }
         let response: CreateTopicsResponse = try fixture.send(CreateTopicsRequest.with { $0.topics = [topic] }, version: 7)
         try #require(response.topics.map(\.errorCode) == [.none])
         try fixture.run(until: "the topic has a leader") { group(of: name).flatMap(leader(of:)) != nil }
