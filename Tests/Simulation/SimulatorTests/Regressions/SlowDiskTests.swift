@@ -16,7 +16,8 @@ import Testing
     /// Node 1 leads the partition and the metadata.
     private func cluster(replicas: [Int] = [1, 2, 3]) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: 3) { $0.limits.disk.recovery = .seconds(3) }
-        try cluster.createPartition(on: replicas)
+        // With a minimum of 1, the healthy one of two replicas would continue alone.
+        try cluster.createPartition(on: replicas, configs: replicas.count == 2 ? ["min.insync.replicas": "2"] : [:])
         try cluster.run(until: "the cluster has the newest feature level, and a transaction coordinator") {
             everybody.allSatisfy { cluster.metadata(on: $0)?.featureLevel == FeatureLevel.known.upperBound }
                 && everybody.flatMap(cluster.ledGroups).contains(.firstOfTransactions)
