@@ -74,11 +74,12 @@ def test_one_wrong_clock_does_no_harm(cluster: Cluster, days: int, difference: s
         for topic in topics:
             offsets(client.produce(topic, 0, [Record(b"value")], idempotent=True))
 
+    one_replica = ("too_few_voters", None)
     write()
     set_clock(wrong, days)
     until("an offset is committed", lambda: commits(cluster, group, "replicated"))
     write()
-    until("the verdict names the clock", lambda: problems(healthy) == {("clock_skew", 3)})
+    until("the verdict names the clock", lambda: problems(healthy) == {("clock_skew", 3), one_replica})
     assert difference in healthy.martlet("cluster", "status", status=None)
     assert ("clockOff", 3) in kinds(doctor(cluster.address))
     until("node 3 gives up leading", lambda: wrong not in (cluster.leader("replicated", 0), cluster.coordinator(group)))
@@ -86,10 +87,10 @@ def test_one_wrong_clock_does_no_harm(cluster: Cluster, days: int, difference: s
     wrong.stop()
     wrong.start()
     write()
-    until("the verdict names the clock after a restart", lambda: problems(healthy) == {("clock_skew", 3)})
+    until("the verdict names the clock after a restart", lambda: problems(healthy) == {("clock_skew", 3), one_replica})
 
     set_clock(wrong, 0)
-    until("the remedy works", lambda: not problems(healthy) and cluster.leader("replicated", 0) is wrong)
+    until("the remedy works", lambda: problems(healthy) == {one_replica} and cluster.leader("replicated", 0) is wrong)
     assert [client.watermarks(topic, 0) for topic in topics] == [(0, 3)] * 3
     assert cluster.committed(group, "replicated", [0]) == {0: 1}
     assert all(abs(record.timestamp / 1000 - time.time()) < 3600 for record in client.consume("stamped", 0, 0, 3))

@@ -1,5 +1,6 @@
 import ClusterMetadata
 package import KafkaClient
+import KafkaProtocol
 import NodeConfig
 
 /// Finds the nodes that this release would refuse to start, before a rolling upgrade stops any of them.
@@ -16,7 +17,13 @@ package struct UpgradeSettingsCheck {
     package func requireStartable(_ nodes: [Int32]) async throws {
         var refused: [(refusal: AccessPolicy.Refusal, nodes: [Int32])] = []
         var limitsAnonymous = false
+        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
         for node in nodes {
+            // That stops the upgrade anyway, unless an earlier run has left the node stopped.
+            guard account.reaches(node) else {
+                note("the settings of node \(node) could not be checked, because it is down")
+                continue
+            }
             guard let settings = try await settings(of: node) else { continue }
             limitsAnonymous = limitsAnonymous || Self.limitsAnonymous(settings.compactMapValues { $0 })
             for refusal in try AccessPolicy(of: node, reported: settings).refusals {
@@ -49,12 +56,12 @@ package struct UpgradeSettingsCheck {
             && !settings[BrokerConfigs.superUsers.name, default: ""].contains("User:ANONYMOUS")
     }
 
-    /// Nil if the node does not respond. That stops the upgrade, unless an earlier run has left the node stopped.
+    /// Nil if the node does not respond.
     private func settings(of node: Int32) async throws(KafkaClientError) -> [String: String?]? {
         do throws(KafkaClientError) {
             return try await client.startSettings(of: node)
         } catch {
-            guard error.code == nil else { throw error }
+            guard error.code == nil || error.code == .brokerNotAvailable else { throw error }
             note("the settings of node \(node) could not be checked: \(error)")
             return nil
         }
@@ -67,4 +74,9 @@ extension KafkaClient {
         let started = try await nodeConfigs(node).filter { $0.configSource == ConfigSource.static.rawValue }
         return Dictionary(started.map { ($0.name, $0.value) }) { first, _ in first }
     }
+}
+
+extension NodeAccount {
+    /// False for a node that is down, although it stays listed for some seconds.
+    package func reaches(_ other: Int32) -> Bool { other == node || hears?.contains(other) ?? true }
 }

@@ -275,8 +275,3 @@ struct RecoverGroups: AsyncParsableCommand {
         return place
     }
 }
-
-extension NodeAccount {
-    /// False for a node that is down. It stays listed for some seconds, but has no view to contribute.
-    fileprivate func reaches(_ other: Int32) -> Bool { other == node || hears?.contains(other) ?? true }
-}
