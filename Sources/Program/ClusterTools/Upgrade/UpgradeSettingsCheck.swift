@@ -17,7 +17,9 @@ package struct UpgradeSettingsCheck {
     package func requireStartable(_ nodes: [Int32]) async throws {
         var refused: [(refusal: AccessPolicy.Refusal, nodes: [Int32])] = []
         var limitsAnonymous = false
-        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        let account = try await client.retrying { [client] () async throws(KafkaClientError) in
+            try await client.connection(to: .any).account()
+        }
         for node in nodes {
             // That stops the upgrade anyway, unless an earlier run has left the node stopped.
             guard account.reaches(node) else {
