@@ -132,3 +132,4 @@ def import_seaweedfs(scratch: Path, version: str) -> None:
         (root / name).parent.mkdir(exist_ok=True)
         (root / name).symlink_to(source)
     run("sh", "-c", 'tar -C "$0" --dereference -c . | docker import - "$1"', root, f"chrislusf/seaweedfs:{version}")
+    shutil.rmtree(root)

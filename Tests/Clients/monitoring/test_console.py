@@ -395,7 +395,7 @@ def test_names_from_clients_stay_text(page: Page, cluster: Cluster) -> None:
         page.get_by_role("link", name=HOSTILE).click()
         expect(page.locator("h1")).to_have_text(HOSTILE + r"\u{a}\u{a}\u{202e}")
         expect(page.locator(".member strong")).to_have_text(HOSTILE)
-        expect(page.get_by_role("list", name="Rebalances")).to_contain_text(f"(client {HOSTILE}) joined")
+        expect(page.get_by_role("list", name="Rebalances")).to_contain_text(f"(client {json.dumps(HOSTILE)}) joined")
         expect(page.locator("main img")).to_have_count(0)
     visit(page, cluster, "topic", name="odd")
     expect(rows(page, "Records")).to_contain_text([f"ff 00{HOSTILE}"])
